@@ -13,6 +13,7 @@ import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.shared.internal.tokens.TurnState;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -42,6 +43,25 @@ public final class TransactionJoin {
     public Mono<Void> readFence() {
         return SpareSessions.ifKept(
                 tokens.values(), guard.highestToken(lease.name()).then());
+    }
+
+    /**
+     * Makes the guard's calls in a step use spare connections, because transactions may have all those of the pool. The
+     * step finds this object in its Context, for a {@link #query} of its own.
+     */
+    public Mono<Void> besidePool(Mono<Void> step) {
+        return SpareSessions.ifKept(tokens.values(), step)
+                .contextWrite(context -> context.put(TransactionJoin.class, this));
+    }
+
+    /** Runs a query on a connection of the guard. */
+    public <T> Mono<T> query(String description, Function<Connection, Mono<T>> query) {
+        return guard.leases()
+                .runner()
+                .query(
+                        description,
+                        session -> session.limit(
+                                query.apply((Connection) session.session().connection())));
     }
 
     /**

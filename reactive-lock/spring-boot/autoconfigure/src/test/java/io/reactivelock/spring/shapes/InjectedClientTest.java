@@ -5,13 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -19,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
+import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -37,16 +47,27 @@ class InjectedClientTest {
     private final Site site = Site.create();
     private LockClient locks;
     private DatabaseClient sql;
+    private TransactionalOperator transaction;
+
+    /** Makes the application one that injects the client. */
+    record Service(LockClient locks) {}
 
     private void start(Site database) {
+        start(database, beans -> beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create()));
+    }
+
+    private void start(Site database, Consumer<GenericApplicationContext> more, String... properties) {
         context = Applications.start(
-                beans -> {
-                    R2dbcShop.primary(beans, () -> pools.pool(database));
-                    beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
-                },
-                "spring.r2dbc.url=r2dbc:postgresql:");
+                more.andThen(beans -> {
+                    R2dbcShop.primary(beans, () -> pools.pool(R2dbcShop.driver(database), 1));
+                    beans.registerBean(Service.class);
+                }),
+                Stream.concat(Stream.of("spring.r2dbc.url=r2dbc:postgresql:"), Stream.of(properties))
+                        .toArray(String[]::new));
         locks = context.getBean(LockClient.class);
         sql = DatabaseClient.create(context.getBean(ConnectionFactory.class));
+        transaction =
+                TransactionalOperator.create(new R2dbcTransactionManager(context.getBean(ConnectionFactory.class)));
     }
 
     private Mono<Void> sale() {
@@ -74,11 +95,62 @@ class InjectedClientTest {
     }
 
     @Test
-    void withoutDdlPrivilegesOnlyAWriteUnderAnExclusiveLockFails() {
+    void rejectsAStaleWriteUnderAnAcquiredLease() {
+        start(site);
+        Mono<Void> manual = Mono.usingWhen(
+                locks.acquire(ITEM), lease -> overtakenSale(lease).contextWrite(lease::putInto), Lease::release);
+
+        assertThatThrownBy(() -> manual.block(PATIENCE)).isInstanceOf(StaleTokenException.class);
+
+        assertThat(site.sold("plain", "a")).isOne();
+    }
+
+    @Test
+    void tokensInMemoryExceedTheFencesOfAnEarlierProcess() {
+        long earlier = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now().minusSeconds(60));
+        JdbcFencingGuard.create(site.withGuard().driver())
+                .advance(ITEM.name(), new FencingToken(earlier, new Holder(1, 1)))
+                .block(PATIENCE);
+        start(site, _ -> {}, "reactive-lock.store=memory");
+
+        locks.withLock(ITEM, _ -> sale()).block(PATIENCE);
+
+        assertThat(site.sold("plain", "a")).isOne();
+    }
+
+    @Test
+    void failsStartupIfAPoolHasNoProxy() {
+        Consumer<GenericApplicationContext> hidden = beans -> {
+            beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+            beans.registerBean("hidden", DatabaseClient.class, () -> DatabaseClient.create(pools.pool(site)));
+        };
+
+        assertThatThrownBy(() -> start(site, hidden)).hasMessageContaining("The pool 'hidden' is not fenced");
+        start(site, hidden, "reactive-lock.fencing.exclude=hidden");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void joinsATransactionThatHasTheOnlyConnectionOfADatabaseWithoutTheSchema(boolean mayCreate) { // E25
+        start(mayCreate ? site : withoutDdlPrivileges());
+        Mono<Void> limited = locks.withLock(LockRequest.of("rate").permits(1, 2), _ -> sale());
+
+        transaction.transactional(limited).repeat(1).blockLast(PATIENCE);
+
+        assertThat(site.sold("plain", "a")).isEqualTo(2);
+        assertThat(site.hasGuard()).isEqualTo(mayCreate);
+    }
+
+    private Site withoutDdlPrivileges() {
         site.execute(("CREATE USER %1$s PASSWORD 'secret'; REVOKE CREATE ON SCHEMA public FROM PUBLIC;"
                         + " GRANT SELECT, INSERT, UPDATE ON plain TO %1$s")
                 .formatted(site.name()));
-        start(new Site(site.host(), site.port(), site.name(), site.name(), "secret", false));
+        return new Site(site.host(), site.port(), site.name(), site.name(), "secret", false);
+    }
+
+    @Test
+    void withoutDdlPrivilegesOnlyAWriteUnderAnExclusiveLockFails() {
+        start(withoutDdlPrivileges());
 
         locks.withLock(ITEM, _ -> sql.sql("SELECT * FROM plain").then()).block(PATIENCE);
         locks.withLock(LockRequest.of("rate").permits(1, 2), _ -> sale()).block(PATIENCE);
