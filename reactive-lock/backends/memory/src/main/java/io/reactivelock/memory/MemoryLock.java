@@ -42,6 +42,7 @@ final class MemoryLock {
     private static final int FURTHEST = 32;
 
     private final Consumer<WaitSignal> signal;
+    private final long epochMicros;
     private final Map<Holder, Waiter> queue = new LinkedHashMap<>();
     private final Map<Holder, Held> held = new LinkedHashMap<>();
     /** The number of permits, as set by the first request. */
@@ -83,7 +84,8 @@ final class MemoryLock {
         }
     }
 
-    MemoryLock(Consumer<WaitSignal> signal) {
+    MemoryLock(Consumer<WaitSignal> signal, long epochMicros) {
+        this.epochMicros = epochMicros;
         this.signal = signal;
     }
 
@@ -301,7 +303,7 @@ final class MemoryLock {
         }
         queue.remove(command.holder());
         AttemptResult.Granted grant = new AttemptResult.Granted(
-                Math.max(highest + 1, TimeUnit.NANOSECONDS.toMicros(now)),
+                Math.max(highest + 1, epochMicros + TimeUnit.NANOSECONDS.toMicros(now)),
                 command.tokens(),
                 !queue.isEmpty(),
                 leaseTime);

@@ -77,8 +77,14 @@ public class MemoryLockBackend implements LockBackend, WaitQueue, LossSignals {
         this.clock = new AtomicReference<>(clock);
         this.permits = permits;
         notes = new MemoryNotes(this::clock);
-        locks = new MemoryLocks(listeners, permits == null ? null : permits.locks);
+        locks = new MemoryLocks(listeners, permits == null ? null : permits.locks, clock == null ? epochMicros() : 0);
         directory = new MemoryDirectory(locks, this::now);
+    }
+
+    /** Makes tokens follow the wall clock, so that they exceed a database's fences even after a reboot. */
+    private static long epochMicros() {
+        Scheduler system = Schedulers.parallel();
+        return system.now(TimeUnit.MICROSECONDS) - TimeUnit.NANOSECONDS.toMicros(system.now(TimeUnit.NANOSECONDS));
     }
 
     @Override

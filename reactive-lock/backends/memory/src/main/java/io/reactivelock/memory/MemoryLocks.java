@@ -13,6 +13,7 @@ import reactor.core.publisher.FluxSink;
 /** The locks or the permits of the in-memory server. Both kinds share one monitor, which guards all fields. */
 final class MemoryLocks {
     private final Object monitor;
+    private final long epochMicros;
     private final List<FluxSink<WaitSignal>> listeners;
     private final NavigableMap<String, MemoryLock> locks = new TreeMap<>();
 
@@ -21,8 +22,13 @@ final class MemoryLocks {
 
     private Map<String, MemoryLock> ofOtherKind = Map.of();
 
-    /** Creates the permits of a server, or its locks if the permits are given. */
-    MemoryLocks(List<FluxSink<WaitSignal>> listeners, @Nullable MemoryLocks permits) {
+    /**
+     * Creates the permits of a server, or its locks if the permits are given.
+     *
+     * @param epochMicros is added to the server's time to give the lowest token
+     */
+    MemoryLocks(List<FluxSink<WaitSignal>> listeners, @Nullable MemoryLocks permits, long epochMicros) {
+        this.epochMicros = epochMicros;
         this.listeners = listeners;
         monitor = permits == null ? new Object() : permits.monitor;
         if (permits != null) {
@@ -38,7 +44,7 @@ final class MemoryLocks {
         T result;
         List<WaitSignal> signals;
         synchronized (monitor) {
-            result = step.apply(locks.computeIfAbsent(name, unseen -> new MemoryLock(told::add)));
+            result = step.apply(locks.computeIfAbsent(name, unseen -> new MemoryLock(told::add, epochMicros)));
             signals = List.copyOf(told);
             told.clear();
         }
