@@ -84,7 +84,8 @@ public class MemoryLockBackend implements LockBackend, WaitQueue, LossSignals {
     /** Makes tokens follow the wall clock, so that they exceed a database's fences even after a reboot. */
     private static long epochMicros() {
         Scheduler system = Schedulers.parallel();
-        return system.now(TimeUnit.MICROSECONDS) - TimeUnit.NANOSECONDS.toMicros(system.now(TimeUnit.NANOSECONDS));
+        return TimeUnit.MILLISECONDS.toMicros(system.now(TimeUnit.MILLISECONDS))
+                - TimeUnit.NANOSECONDS.toMicros(system.now(TimeUnit.NANOSECONDS));
     }
 
     @Override
