@@ -60,6 +60,13 @@ public class Scenarios {
         work.run();
     }
 
+    @Locked(
+            value = {"item:{sku}", "shelf:{sku}"},
+            onBusy = Locked.OnBusy.SKIP)
+    String tryShelve(String sku) {
+        return sku;
+    }
+
     @POST
     @Path("/impatient/{sku}")
     @Locked(value = "item:{sku}", waitTime = "100ms")

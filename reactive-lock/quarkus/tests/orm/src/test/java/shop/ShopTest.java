@@ -11,6 +11,7 @@ import io.quarkus.test.TestTransaction;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.quarkus.test.common.http.TestHTTPResource;
 import io.quarkus.test.junit.QuarkusTest;
+import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
@@ -194,6 +195,29 @@ class ShopTest {
         assertThatThrownBy(() -> scenarios.unlocked(work)).isInstanceOf(StaleTokenException.class);
         assertThat(List.of(sold(sku), sold(other))).containsOnly(0);
         assertThat(isFree(sku)).isTrue();
+    }
+
+    @Test
+    void refreshesAnEntityUnderALockThatASkippedCallHasLeftInTheTransaction() {
+        Lease shelf = locks.acquire(request("shelf:" + sku)).block();
+        scenarios.unlocked(() -> {
+            Item.findById(sku);
+            assertThat(send("POST", "/sell/" + sku).join().body()).isEqualTo("1");
+            assertThat(scenarios.tryShelve(sku)).isNull();
+            shop.sell(sku);
+        });
+        shelf.release().block();
+
+        assertThat(sold(sku)).isEqualTo(2);
+    }
+
+    @Test
+    void rejectsAHandWrittenLockThatWouldEndBeforeTheCommit() {
+        Runnable sale = () -> BlockingLockClient.create(locks).runWithLock(request("item:" + sku), _ -> shop.sell(sku));
+
+        assertThatThrownBy(() -> scenarios.unlocked(sale)).hasMessageContaining("does not protect until its commit");
+        sale.run();
+        assertThat(sold(sku)).isEqualTo(1);
     }
 
     /** Each waiter keeps one of the pool's four connections. */

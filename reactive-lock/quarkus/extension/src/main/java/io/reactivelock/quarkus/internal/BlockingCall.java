@@ -57,6 +57,9 @@ record BlockingCall(
         boolean isNewInTransaction = jta != null && jta.admit(method, locks, job != null);
         Object value = run(locks, () -> {
             preparation.onLocksAcquired(locks.arguments(), isNewInTransaction);
+            if (jta != null && isNewInTransaction) {
+                jta.cover(locks);
+            }
             return Optional.ofNullable(body.call());
         });
         return value == null && mayBeSkipped() && method.source().getReturnType() == Optional.class

@@ -6,9 +6,12 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.OnceHeld;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.blocking.internal.TransactionLeases;
+import jakarta.enterprise.context.Initialized;
+import jakarta.enterprise.event.Observes;
 import jakarta.inject.Singleton;
 import jakarta.transaction.Status;
 import jakarta.transaction.Synchronization;
+import jakarta.transaction.TransactionScoped;
 import jakarta.transaction.TransactionSynchronizationRegistry;
 import jakarta.transaction.Transactional.TxType;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,9 @@ class JtaFence {
         LEASES,
         TEST
     }
+
+    /** The key that marks a lock as older than the transaction's entities, or those entities as due for a refresh. */
+    private record Covered(String lock) {}
 
     JtaFence(TransactionSynchronizationRegistry transactions, JdbcDatabase database) {
         this.transactions = transactions;
@@ -61,7 +67,13 @@ class JtaFence {
         for (LockRequest request : locks.requests()) {
             if (ThreadLeases.named(request.name()).isEmpty()) {
                 hasNewLock = true;
-            } else if (method.locked().fenced() && isHeldUnfenced(request)) {
+                continue;
+            }
+            if (transactions.getResource(new Covered(request.name())) == null) {
+                requireKept(method, request);
+                hasNewLock = true; // an earlier call has taken it, and has then missed another lock
+            }
+            if (method.locked().fenced() && isHeldUnfenced(request)) {
                 throw new IllegalStateException(method.name() + " was called in a transaction under lock '"
                         + request.name() + "' with fenced = false, whose commit is not checked; fence the outer call");
             }
@@ -72,6 +84,27 @@ class JtaFence {
                             + " back a run that has been recorded; call it outside that transaction");
         }
         return hasNewLock;
+    }
+
+    /** Records that a call has all its locks, and has had the transaction's earlier entities marked. */
+    void cover(CallLocks locks) {
+        locks.requests().forEach(request -> cover(request.name()));
+    }
+
+    void onBegin(@Observes @Initialized(TransactionScoped.class) Object transaction) {
+        ThreadLeases.all().forEach(held -> cover(held.lease().name()));
+    }
+
+    private void cover(String lock) {
+        transactions.putResource(new Covered(lock), true);
+    }
+
+    /** A hand-written client releases its lock before the commit. A test's transaction never commits. */
+    private void requireKept(LockedMethod method, LockRequest request) {
+        if (TransactionLeases.keeping(request, kept()) == null && transactions.getResource(Key.TEST) == null) {
+            throw new IllegalStateException(method.name() + " was called in a transaction that lock '" + request.name()
+                    + "' does not protect until its commit; take that lock with @Locked, or before the transaction");
+        }
     }
 
     /** A nested call's fence ends with that call, unless the transaction keeps the lock. */
