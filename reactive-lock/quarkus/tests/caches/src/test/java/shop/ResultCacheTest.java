@@ -3,8 +3,10 @@ package shop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpServer;
 import io.quarkus.cache.CacheInvalidateAll;
 import io.quarkus.cache.CacheResult;
+import io.quarkus.rest.client.reactive.Url;
 import io.quarkus.test.QuarkusUnitTest;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.reactivelock.quarkus.Locked;
@@ -14,13 +16,19 @@ import io.smallrye.mutiny.unchecked.Unchecked;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
 import jakarta.transaction.Transactional;
+import jakarta.ws.rs.GET;
+import jakarta.ws.rs.POST;
+import java.net.InetSocketAddress;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
+import org.eclipse.microprofile.rest.client.inject.RegisterRestClient;
+import org.eclipse.microprofile.rest.client.inject.RestClient;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -47,6 +55,11 @@ class ResultCacheTest {
             return Uni.createFrom().item(Unchecked.supplier(() -> query(pool, "SELECT sold FROM item")));
         }
 
+        @CacheResult(cacheName = "reported")
+        String reported() throws SQLException {
+            return query(pool, "SELECT sold FROM item");
+        }
+
         @CacheResult(cacheName = "constant")
         String constant() throws SQLException {
             return query(pool, "SELECT random()");
@@ -60,6 +73,32 @@ class ResultCacheTest {
         @CacheInvalidateAll(cacheName = "sold")
         @CacheInvalidateAll(cacheName = "codes")
         void forget() {}
+    }
+
+    /** Like an entity, this class is no bean. */
+    static class Reports {
+        private static int numbers;
+
+        @CacheResult(cacheName = "numbers")
+        static int number() {
+            return ++numbers;
+        }
+
+        @CacheInvalidateAll(cacheName = "reported")
+        static void forget() {}
+    }
+
+    public interface Tokens {
+        @GET
+        @CacheResult(cacheName = "inherited")
+        String inherited(@Url String url);
+    }
+
+    @RegisterRestClient(baseUri = "http://localhost")
+    public interface Login extends Tokens {
+        @POST
+        @CacheResult(cacheName = "token")
+        String token(@Url String url);
     }
 
     @Singleton
@@ -81,6 +120,9 @@ class ResultCacheTest {
 
     @Inject
     Sales sales;
+
+    @RestClient
+    Login login;
 
     @Inject
     DataSource pool;
@@ -135,6 +177,37 @@ class ResultCacheTest {
 
         assertThat(sales.fenced(stock::constant)).isEqualTo(constant);
         assertThat(sales.fenced(stock::code)).isEqualTo(code);
+    }
+
+    @Test
+    void staticMethodsCountOutsideBeans() throws Exception {
+        stock.reported();
+        String current = sell();
+        int number = Reports.number();
+
+        assertThat(sales.fenced(stock::reported)).isEqualTo(current);
+        assertThat(sales.fenced(Reports::number)).isEqualTo(number);
+    }
+
+    @Test
+    void aHolderUsesTheCacheOfARestClient() throws Exception {
+        AtomicInteger requests = new AtomicInteger();
+        HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", exchange -> {
+            requests.incrementAndGet();
+            exchange.sendResponseHeaders(200, 1);
+            exchange.getResponseBody().write('t');
+            exchange.close();
+        });
+        server.start();
+        String url = "http://127.0.0.1:" + server.getAddress().getPort();
+        try {
+            sales.fenced(() -> login.token(url) + login.inherited(url));
+            sales.fenced(() -> login.token(url) + login.inherited(url));
+        } finally {
+            server.stop(0);
+        }
+
+        assertThat(requests).hasValue(2);
     }
 
     private String sell() throws SQLException {

@@ -15,6 +15,7 @@ import jakarta.enterprise.inject.build.compatible.spi.BeanInfo;
 import jakarta.enterprise.inject.build.compatible.spi.ClassConfig;
 import jakarta.enterprise.lang.model.types.Type;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -30,6 +31,7 @@ final class CachedMethods {
     private static final String ORIGINAL = "io.quarkus.cache.runtime.CacheResultInterceptor";
 
     private final List<Bean> beans = new ArrayList<>();
+    private final List<Class<?>> annotated = new ArrayList<>();
     private boolean hasOriginal;
     private boolean usesCachesDirectly;
 
@@ -44,6 +46,11 @@ final class CachedMethods {
                     .member("cacheName", "")
                     .build());
         }
+    }
+
+    /** Quarkus also intercepts the static methods of a class that is no bean, such as an entity. */
+    void addStaticMethods(String type) {
+        load(type).ifPresent(annotated::add);
     }
 
     void add(BeanInfo bean) {
@@ -84,8 +91,15 @@ final class CachedMethods {
                 .toList();
         CacheInventory inventory = new CacheInventory(new LoaderInspector(classes, components), usesCachesDirectly);
         Map<Operation, Method> reads = new HashMap<>();
-        for (Class<?> type : classes.keySet()) {
-            for (Method method : methodsOf(type)) {
+        Map<Class<?>, List<Method>> intercepted = new HashMap<>();
+        annotated.forEach(type -> intercepted.put(
+                type,
+                methodsOf(type).stream()
+                        .filter(method -> Modifier.isStatic(method.getModifiers()))
+                        .toList()));
+        classes.keySet().forEach(type -> intercepted.put(type, methodsOf(type)));
+        intercepted.forEach((type, methods) -> {
+            for (Method method : methods) {
                 for (Operation operation : operationsOf(method)) {
                     inventory.add(operation, type, method);
                     if (operation.isRead()) {
@@ -93,7 +107,7 @@ final class CachedMethods {
                     }
                 }
             }
-        }
+        });
         reads.keySet().removeIf(inventory::canBeOutdated);
         return List.copyOf(reads.values());
     }

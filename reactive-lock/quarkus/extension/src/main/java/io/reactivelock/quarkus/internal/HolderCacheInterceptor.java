@@ -4,6 +4,7 @@ import io.quarkus.cache.runtime.CacheResultInterceptor;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.mutiny.internal.Contexts;
+import io.reactivelock.shared.internal.bytecode.ClassFiles;
 import io.smallrye.mutiny.Context;
 import io.smallrye.mutiny.Uni;
 import jakarta.annotation.Priority;
@@ -15,6 +16,7 @@ import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +56,15 @@ class HolderCacheInterceptor extends CacheResultInterceptor {
                 : result;
     }
 
+    /** The build knows a REST client by its interface, because the bean's class is generated. */
     private boolean isCurrent(Method method) {
-        return usage.currentCaches().contains(LockUsage.keyOf(method));
+        Class<?> owner = method.getDeclaringClass();
+        Stream<Method> declarations = owner.getName().endsWith("$$CDIWrapper")
+                ? Stream.of(owner.getInterfaces())
+                        .flatMap(client -> Stream.of(client.getMethods()))
+                        .filter(each -> ClassFiles.signature(each).equals(ClassFiles.signature(method)))
+                : Stream.of(method);
+        return declarations.map(LockUsage::keyOf).anyMatch(usage.currentCaches()::contains);
     }
 
     private static boolean isHolder() {

@@ -1,5 +1,8 @@
 package io.reactivelock.quarkus.internal;
 
+import io.quarkus.cache.CacheInvalidate;
+import io.quarkus.cache.CacheInvalidateAll;
+import io.quarkus.cache.CacheResult;
 import io.quarkus.runtime.LaunchMode;
 import io.reactivelock.LockClient;
 import io.reactivelock.mutiny.MutinyLockClient;
@@ -69,7 +72,7 @@ public final class LockedExtension implements BuildCompatibleExtension {
         return features.contains(Feature.JDBC) && features.contains(Feature.HIBERNATE_ORM);
     }
 
-    /** Compares the names of all classes, because ArC fails if the annotation lists a class that is absent. */
+    /** Compares the names of all classes, because ArC fails if {@code types} lists a class that is absent. */
     @Enhancement(types = Object.class, withSubtypes = true)
     public void installHooks(ClassConfig type) {
         if (hasOrmOnJdbc()) {
@@ -86,6 +89,22 @@ public final class LockedExtension implements BuildCompatibleExtension {
             type.methods().stream()
                     .filter(method -> method.info().name().equals("createLiquibaseFactory"))
                     .forEach(method -> method.addAnnotation(LiquibaseSessions.Creation.class));
+        }
+    }
+
+    @Enhancement(
+            types = Object.class,
+            withSubtypes = true,
+            withAnnotations = {
+                CacheResult.class,
+                CacheInvalidate.class,
+                CacheInvalidate.List.class,
+                CacheInvalidateAll.class,
+                CacheInvalidateAll.List.class
+            })
+    public void findStaticCachedMethods(ClassInfo type) {
+        if (caches != null) {
+            caches.addStaticMethods(type.name());
         }
     }
 
