@@ -1,5 +1,6 @@
 package variants;
 
+import io.quarkus.scheduler.Scheduled;
 import io.reactivelock.LockClient;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.quarkus.Locked;
@@ -9,13 +10,22 @@ import jakarta.inject.Singleton;
 import java.util.List;
 import org.eclipse.microprofile.faulttolerance.Retry;
 
-/** A bean whose first attempt fails. */
+/** A bean whose attempts fail. */
 @Singleton
 class Flaky {
+    int jobStarts;
+
     @Produces
     @Singleton
     static LockClient locks() {
         return LockClient.create(InMemoryLockBackend.create());
+    }
+
+    @Retry(maxRetries = 1)
+    @Scheduled(every = "P365D")
+    @Locked(value = "job:failing", oncePerPeriod = true, fenced = false)
+    void job() {
+        throw new IllegalStateException("start " + ++jobStarts);
     }
 
     /** Adds the token of each attempt to the list. */

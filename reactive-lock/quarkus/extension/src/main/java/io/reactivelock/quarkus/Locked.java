@@ -125,7 +125,7 @@ public @interface Locked {
      * in the future. A call is skipped as with {@link OnBusy#SKIP} if the lock is held, or if its period or a later one
      * has started and no further {@linkplain #attempts attempt} is due. The store remembers the period for 400 days.
      *
-     * <p>The method needs a single plain lock, and must have no retry annotation.
+     * <p>The method needs a single plain lock. The attempts of a {@code @Retry} on it are one run.
      *
      * @return a placeholder for the period, or empty if the caller names none
      */

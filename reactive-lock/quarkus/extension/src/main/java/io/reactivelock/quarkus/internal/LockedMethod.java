@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.eclipse.microprofile.config.ConfigProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,7 +101,16 @@ record LockedMethod(
                 !locked.permits().isEmpty(),
                 locked.mode() != Locked.Mode.PLAIN,
                 locked.onBusy() == Locked.OnBusy.FAIL,
-                LockedAttributes.hasRetry(annotations().map(Annotation::annotationType)));
+                isRetriedOutsideTheLock());
+    }
+
+    /** By default, {@code @Retry} runs inside the lock, so that all its attempts are one run of a job. */
+    private boolean isRetriedOutsideTheLock() {
+        return LockedAttributes.hasRetry(annotations().map(Annotation::annotationType))
+                && ConfigProvider.getConfig()
+                        .getOptionalValue("mp.fault.tolerance.interceptor.priority", Integer.class)
+                        .filter(priority -> priority < LockedInterceptor.PRIORITY)
+                        .isPresent();
     }
 
     /** Sorts the locks by name, so that two calls cannot deadlock. */
