@@ -85,10 +85,11 @@ class Jobs {
                         failure instanceof FencingGuardException e && e.kind() != FencingGuardException.Kind.PERMANENT);
     }
 
-    /** Follows the startup of the scheduler and the application's observers. */
+    /** Follows the scheduler, the application's observers and the schemas. A paused job catches up when it resumes. */
     void start(@Observes @Priority(Integer.MAX_VALUE) Startup event) {
         extraTriggers.forEach((method, periods) -> ScheduledInvocation.of(method.source())
-                .ifPresent(invocation -> registrations.add(periods.concatMap(
+                .ifPresent(invocation -> registrations.add(periods.delaySubscription(invocation.whenResumed())
+                        .concatMap(
                                 period -> invocation
                                         .call(period)
                                         .doOnError(e -> LOG.error("The job " + method.name() + " has failed", e))

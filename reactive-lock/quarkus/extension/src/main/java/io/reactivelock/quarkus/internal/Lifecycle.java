@@ -57,7 +57,7 @@ class Lifecycle {
     }
 
     /** Follows the application's observers. One may run Flyway, which refuses a schema that has other tables. */
-    void finish(@Observes @Priority(Integer.MAX_VALUE) Startup event, Schemas schemas, Instance<DataSource> pools) {
+    void finish(@Observes @Priority(Integer.MAX_VALUE - 1) Startup event, Schemas schemas, Instance<DataSource> pools) {
         if (needsSchemasEarly()) {
             return;
         }

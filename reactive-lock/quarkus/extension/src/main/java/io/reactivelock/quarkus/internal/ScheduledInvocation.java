@@ -11,6 +11,7 @@ import io.quarkus.scheduler.common.runtime.SchedulerContext;
 import io.quarkus.scheduler.common.runtime.util.SchedulerUtils;
 import io.vertx.core.Vertx;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -59,16 +60,29 @@ record ScheduledInvocation(
                 + ": the scheduler does not know this method, so it cannot be repeated; remove attempts and catchUp");
     }
 
-    /** Calls the method for a period, unless the application has paused it. Asking Quartz for that can block. */
+    /** Completes once the method is not paused. If the scheduler cannot tell, {@link #call} reports that failure. */
+    Mono<Void> whenResumed() {
+        return Mono.fromCallable(this::isPaused)
+                .subscribeOn(Schedulers.boundedElastic())
+                .filter(isPaused -> !isPaused)
+                .repeatWhenEmpty(checks -> checks.delayElements(Duration.ofSeconds(1)))
+                .onErrorComplete()
+                .then();
+    }
+
+    /** Can block with Quartz. */
+    private boolean isPaused() {
+        return !scheduler.isRunning() || scheduler.isPaused(trigger.getId());
+    }
+
+    /** Calls the method for a period, unless the application has paused it. */
     Mono<Void> call(long period) {
         return Mono.<CompletionStage<Void>>fromCallable(() -> {
                     Execution execution = new Execution(
                             trigger,
                             Instant.ofEpochMilli(Schedulers.parallel().now(TimeUnit.MILLISECONDS)),
                             Instant.ofEpochMilli(period));
-                    boolean isPaused =
-                            !scheduler.isRunning() || scheduler.isPaused(trigger.getId()) || skip.test(execution);
-                    return isPaused ? null : invoker.invoke(execution);
+                    return isPaused() || skip.test(execution) ? null : invoker.invoke(execution);
                 })
                 .subscribeOn(Schedulers.boundedElastic())
                 .flatMap(Mono::fromCompletionStage);

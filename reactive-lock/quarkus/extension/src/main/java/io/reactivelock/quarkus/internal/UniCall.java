@@ -44,12 +44,13 @@ record UniCall(
         @Nullable JobMethod job,
         boolean mayBlock)
         implements LockedCalls.Call {
+    private static final boolean HAS_SESSIONS = Feature.present().contains(Feature.HIBERNATE_REACTIVE);
+
     record Fence(MutinyFencingGuard guard, FencedSessions sessions, CallersTransaction.@Nullable Joiner joiner) {}
 
     static UniCall of(LockedMethod method, LockClient locks, @Nullable Fence fence, @Nullable JobMethod job) {
         LockClient used = job == null ? locks : new SingleTryLockClient(locks, false);
-        boolean mayBlock = !Feature.present().contains(Feature.HIBERNATE_REACTIVE);
-        return new UniCall(method, used, MutinyLockClient.create(used), fence, job, mayBlock);
+        return new UniCall(method, used, MutinyLockClient.create(used), fence, job, !HAS_SESSIONS);
     }
 
     @Override

@@ -9,14 +9,17 @@ import io.reactivelock.quarkus.Locked;
 import io.reactivelock.recipes.internal.JobMethod;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.smallrye.mutiny.Uni;
+import jakarta.annotation.Priority;
 import jakarta.enterprise.event.Shutdown;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs each test with a blocking and with a reactive method. */
+/** Triggers each job with a blocking and with a reactive method. */
 class JobsTest {
     private final InMemoryLockBackend store = InMemoryLockBackend.create();
     private final LockClient locks = LockClient.create(store);
@@ -69,6 +72,32 @@ class JobsTest {
 
         Waiting.waitUntil(() -> !shutdown.isAlive());
         assertThat(runs).hasValue(1);
+    }
+
+    @Test
+    void catchingUpFollowsTheSetupOfTheSchemas() {
+        assertThat(priorityOf(Jobs.class, "start")).isGreaterThan(priorityOf(Lifecycle.class, "finish"));
+    }
+
+    /** A method with a given period creates a call each time, possibly on the event loop. */
+    @Test
+    void aFurtherReactiveCallDoesNotSearchTheClassPath() throws Exception {
+        LockedMethod method = LockedMethod.of(Fixtures.method(Reports.class, "report"), settings.defaults);
+        UniCall first = UniCall.of(method, locks, null, null);
+        FutureTask<UniCall> second = new FutureTask<>(() -> UniCall.of(method, locks, null, null));
+        Thread withoutClassPath = new Thread(second);
+        withoutClassPath.setContextClassLoader(null);
+
+        withoutClassPath.start();
+
+        assertThat(second.get().mayBlock()).isEqualTo(first.mayBlock());
+    }
+
+    private static int priorityOf(Class<?> bean, String observer) {
+        return Fixtures.method(bean, observer)
+                .getParameters()[0]
+                .getAnnotation(Priority.class)
+                .value();
     }
 
     private void trigger(boolean isReactive, Runnable work) throws Exception {
