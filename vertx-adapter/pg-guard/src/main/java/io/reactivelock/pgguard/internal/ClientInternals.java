@@ -88,9 +88,18 @@ public final class ClientInternals {
 
     /** Tells whether the pool shows the MySQL driver. Needs neither client on the class path. */
     public static boolean isMySql(Pool pool) {
+        return hasDriver(pool, "io.vertx.mysqlclient.");
+    }
+
+    /** Tells whether the pool shows the PostgreSQL driver. */
+    public static boolean isPostgres(Pool pool) {
+        return hasDriver(pool, "io.vertx.pgclient.");
+    }
+
+    private static boolean hasDriver(Pool pool, String prefix) {
         try {
             Object driver = DRIVER.of(pool);
-            return driver != null && driver.getClass().getName().startsWith("io.vertx.mysqlclient.");
+            return driver != null && driver.getClass().getName().startsWith(prefix);
         } catch (ReflectiveOperationException hidden) { // the first statement fails if the pool is MySQL's after all
             return false;
         }

@@ -145,7 +145,7 @@ final class ReactivePoolFence implements InvocationHandler {
     }
 
     private void requireRead(String sql) {
-        if (StatementText.hasWrite(sql)) {
+        if (StatementText.hasWrite(sql) || (StatementText.hasProcedureCall(sql) && ClientInternals.isPostgres(pool))) {
             throw new FencingGuardException(
                     FencingGuardException.Kind.PERMANENT,
                     datasource.rejection(

@@ -82,6 +82,17 @@ class ReactivePoolFenceTest {
     }
 
     @Test
+    void anotherPoolCallsAFunctionButNoProcedure() throws Exception {
+        Pool other = pool("off", PATIENCE);
+
+        Integer sold = rolledBack(() -> other.query("SELECT abs(-1)").execute().compose(_ -> sold(other)));
+
+        assertThat(sold).isZero();
+        assertThatThrownBy(() -> rolledBack(() -> other.query("CALL sell()").execute()))
+                .hasMessageContaining("cannot protect a write");
+    }
+
+    @Test
     void aHolderReadsAReplicaOnlyOnceItShowsTheToken() throws Exception {
         Pool lagging = pool("on", Duration.ofMillis(100));
         Pool replica = pool("on", PATIENCE);
