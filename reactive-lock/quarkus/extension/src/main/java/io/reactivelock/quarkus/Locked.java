@@ -100,8 +100,9 @@ public @interface Locked {
     /**
      * Limits how often a job starts one period. After a failure, a lost lease, a shutdown or a crash, any instance starts
      * it again, so the method must be safe to repeat. The second attempt starts at least one lease time after the first,
-     * and that delay doubles with each attempt. A completed period never runs again, and the next period ends the
-     * attempts of this one.
+     * and that delay doubles with each attempt. The next period ends the attempts of this one, so a period must be
+     * longer than the lease time. A completed run is repeated only if its process dies or loses the store before it has
+     * recorded that.
      *
      * <p>A {@link #oncePerPeriod} job is repeated automatically. With {@link #period}, the application's next call makes
      * the next attempt. Any other method cannot have attempts.
