@@ -30,7 +30,7 @@ record BlockingCall(
         implements LockedCalls.Call {
     /** Runs between the last lock and the method. Only an application with Hibernate ORM has such a bean. */
     interface Preparation {
-        /** @param isNewInTransaction whether one of the locks has just joined the current transaction */
+        /** {@code isNewInTransaction} tells whether one of the locks has just joined the current transaction. */
         void onLocksAcquired(Object arguments, boolean isNewInTransaction);
     }
 

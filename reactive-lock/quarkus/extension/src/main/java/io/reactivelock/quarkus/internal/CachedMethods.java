@@ -153,7 +153,7 @@ final class CachedMethods {
                 Collections.addAll(methods, type.getDeclaredMethods());
             }
         } catch (LinkageError optionalDependency) { // only a library's unused bean can lack a class
-            return List.of();
+            methods.clear();
         }
         return methods;
     }
