@@ -171,7 +171,8 @@ class ReadOnlyPoolsTest {
         application.run(sku, false, null, application.setUp);
 
         main.execute("CREATE PROCEDURE report() LANGUAGE sql AS 'SELECT 1'");
-        application.run(sku, false, null, "CALL report()");
+        assertThatThrownBy(() -> application.run(sku, false, null, "CALL report()"))
+                .hasStackTraceContaining("cannot protect a write to the pool 'second'");
         application.run(sku, false, null, "EXPLAIN ANALYZE " + READ);
         application.run(sku, false, null, "WITH one AS (SELECT 1 AS merge) SELECT * FROM one");
         for (String prefix : List.of("", "EXPLAIN ANALYZE ", "WITH one AS (SELECT 1) ", "SELECT 1; ")) {
