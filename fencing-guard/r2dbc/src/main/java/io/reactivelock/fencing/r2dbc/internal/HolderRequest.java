@@ -13,6 +13,7 @@ import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import io.reactivelock.sql.internal.drivers.R2dbcPools;
 import java.util.Map;
 import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
@@ -98,9 +99,8 @@ final class HolderRequest {
 
     /** A connection counts as open unless its driver knows at once that it is closed. */
     private static boolean isOpen(Connection connection) {
-        return Boolean.TRUE.equals(Mono.from(connection.validate(ValidationDepth.LOCAL))
-                .onErrorReturn(false)
-                .toFuture()
-                .getNow(true));
+        AtomicBoolean isOpen = new AtomicBoolean(true);
+        Mono.from(connection.validate(ValidationDepth.LOCAL)).subscribe(isOpen::set, _ -> isOpen.set(false));
+        return isOpen.get();
     }
 }
