@@ -46,8 +46,8 @@ enum Accepted {
             "That write belongs to cancelled work, and would commit on its own."),
     EARLIER_TRANSACTION(
             Effect.REFUSED,
-            "On JDBC, a statement is rejected in a transaction that began before the lock. That transaction can"
-                    + " still roll back, and its commit is checked.",
+            "On JDBC, a statement is rejected in a transaction that began before the lock, unless a transaction"
+                    + " manager keeps that lock. That transaction can still roll back, and its commit is checked.",
             "The transaction may have read data from before the lock, and the advance needs a commit of its own."),
     WHOLE_BATCH(
             Effect.FAILS_WHOLE,
