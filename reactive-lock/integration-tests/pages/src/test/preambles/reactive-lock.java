@@ -9,6 +9,7 @@ import io.reactivelock.dynamodb.DynamoLockBackend;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.hazelcast.HazelcastLockBackend;
 import io.reactivelock.kubernetes.KubernetesLockBackend;
+import io.reactivelock.memory.MemoryLockBackend;
 import io.reactivelock.mongodb.MongoLockBackend;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;

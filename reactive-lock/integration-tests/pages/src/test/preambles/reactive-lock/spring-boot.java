@@ -3,6 +3,7 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.*;
 import io.reactivelock.spring.idempotency.Idempotent;
 import io.reactivelock.spring.test.AutoConfigureReactiveLock;
+import java.time.LocalDate;
 import java.util.List;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.data.r2dbc.test.autoconfigure.DataR2dbcTest;
@@ -19,6 +20,7 @@ import reactor.core.publisher.Mono;
 
 // the application's objects
 abstract class Preamble {
+    Invoices invoices;
     Payments payments;
     LockClient locks;
     LockProfiles profiles;
@@ -52,4 +54,12 @@ record Payment(long cents) {}
 
 interface Payments {
     Mono<Payment> save(Payment payment);
+}
+
+record Plan(String tenant, int exports) {}
+
+interface Invoices {
+    Mono<Void> create(String tenant, LocalDate day);
+
+    Mono<Void> export(String tenant);
 }

@@ -138,6 +138,9 @@ public @interface Locked {
      *
      * <pre>{@code
      * @Locked(value = "export:{plan.tenant}", permits = "{plan.exports}")
+     * public void export(Plan plan) {
+     *     invoices.export(plan.tenant());
+     * }
      * }</pre>
      *
      * <p>The limit is from 1 to 1,000, and can change at any time, as {@link LockRequest#permits(int)} explains. The
