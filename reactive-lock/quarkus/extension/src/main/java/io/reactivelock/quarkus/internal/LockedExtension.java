@@ -72,7 +72,7 @@ public final class LockedExtension implements BuildCompatibleExtension {
         return features.contains(Feature.JDBC) && features.contains(Feature.HIBERNATE_ORM);
     }
 
-    /** Compares the names of all classes, because ArC fails if {@code types} lists a class that is absent. */
+    /** Compares the names of all classes, because ArC fails if the annotation lists a class that is absent. */
     @Enhancement(types = Object.class, withSubtypes = true)
     public void installHooks(ClassConfig type) {
         if (hasOrmOnJdbc()) {
