@@ -43,7 +43,7 @@ class ReleasedRoutinesTest {
         String edited = released.replace("p_token", "p_fence");
 
         assertThat(changed(released, edited)).contains(routine);
-        assertThat(changed(released, edited.replaceAll("_v\\d+", "$00"))).isEmpty();
+        assertThat(changed(released, edited.replaceAll("_v(\\d+)", "_v1$1"))).isEmpty();
     }
 
     private static List<String> changed(String released, String current) {
