@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
  * terminates the stale holder's session or causes a serialization failure. The driver's errors for both look transient,
  * and would invite a useless retry with the same token. (E13)
  *
- * <p>A transaction creates its analyzer at its first failure, and calls it on whichever thread signals an error.
+ * <p>A transaction calls its analyzer on whichever thread signals an error.
  */
 final class FailureAnalyzer {
     private final ApplicationTransaction<?> transaction;
