@@ -7,8 +7,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the guard knows about an application's connection for one checkout, across its transactions. The JDBC or R2DBC
- * wrapper creates it, and shares it with each {@code ApplicationTransaction} and {@code TransactionFence}. The wrapper
- * serializes its requests, so only one thread changes this state at a time.
+ * wrapper creates it, and shares it with each {@code ApplicationTransaction} and {@code TransactionFence}.
+ *
+ * <p>These facts are independent, and differ in how long they last. The wrapper's requests change them one at a time,
+ * except that any thread may call {@link #expose}. That flag must therefore not share a field with another.
+ *
+ * <pre>
+ * field              set by                                  cleared by            effect
+ * -----------------  --------------------------------------  --------------------  --------------------------------
+ * isExposed          an unwrap of a driver's object          nothing               a commit assumes unseen writes
+ * isInherited        an R2DBC checkout in manual mode        a transaction's end   the same
+ * mayHaveLeftSchema  SQL that selects a schema               nothing               the schema lookup allows for it
+ * hasPendingMode     SET TRANSACTION                         MySQL's entry check   that check leaves it unused
+ * isRepeatableRead   a begin or SET with an isolation level  a commit or rollback  MySQL knows if a snapshot lasts
+ * hasLostCounts      the guard's SQL after a statement       the next statement    ROW_COUNT() is restored or fails
+ * </pre>
  */
 public final class SessionState {
     private volatile @Nullable String schema;
