@@ -28,10 +28,15 @@ import reactor.core.publisher.Mono;
  * </pre>
  */
 final class TransactionTurns {
-    /** Null until the first statement in a turn, which most transactions never have. */
-    private volatile @Nullable TurnWork work;
+    /** The part that turns have had in the transaction. It only moves forward, even across a {@link #restart}. */
+    private enum Part {
+        NONE,
+        READS,
+        MAY_HAVE_WRITTEN
+    }
 
-    private volatile boolean mayHaveWritten;
+    private final TurnWork work = new TurnWork(null);
+    private volatile Part part = Part.NONE;
 
     /** Whether the server has said that each statement of this transaction sees the latest commits. */
     private volatile boolean readsLatest;
@@ -41,7 +46,7 @@ final class TransactionTurns {
 
     /** Returns whether a turn has had a part in the transaction. */
     boolean exist() {
-        return work != null;
+        return part != Part.NONE;
     }
 
     /**
@@ -60,17 +65,17 @@ final class TransactionTurns {
             boolean isAutoCommitStatement,
             @Nullable Thread owner,
             ApplicationTransaction<?> transaction) {
-        TurnWork known = work;
-        if (known == null && senderTurns.isEmpty() && ownerTurns.isEmpty()) {
-            return;
+        if (!exist()) {
+            if (senderTurns.isEmpty() && ownerTurns.isEmpty()) {
+                return;
+            }
+            part = Part.READS;
         }
-        TurnWork current = known == null ? new TurnWork(null) : known;
-        work = current;
         boolean marksRollbackOnly = !Collections.disjoint(senderTurns, ownerTurns);
         try {
-            join(current, senderTurns, statement, isAutoCommitStatement, owner);
+            join(senderTurns, statement, isAutoCommitStatement, owner);
             marksRollbackOnly = true;
-            join(current, ownerTurns, statement, true, owner);
+            join(ownerTurns, statement, true, owner);
         } catch (StaleTokenException stale) {
             if (marksRollbackOnly && !isAutoCommitStatement) {
                 transaction.markRollbackOnly(stale);
@@ -78,7 +83,7 @@ final class TransactionTurns {
             throw stale;
         }
         if (statement.mayWrite()) {
-            mayHaveWritten = true;
+            part = Part.MAY_HAVE_WRITTEN;
         }
         if (isAutoCommitStatement || (statement.mayChangeTransaction() && !statement.isOnly(StatementKind.ROLLBACK))) {
             committing();
@@ -93,12 +98,8 @@ final class TransactionTurns {
      *
      * @param delaysLaterTurns whether a write holds later turns back until the transaction ends
      */
-    private static void join(
-            TurnWork work,
-            List<TurnState> turns,
-            UserStatement statement,
-            boolean delaysLaterTurns,
-            @Nullable Thread owner) {
+    private void join(
+            List<TurnState> turns, UserStatement statement, boolean delaysLaterTurns, @Nullable Thread owner) {
         for (TurnState turn : turns) {
             if (statement.mayWrite() && delaysLaterTurns) {
                 work.hold(turn, owner);
@@ -143,9 +144,8 @@ final class TransactionTurns {
 
     /** Records that a write may commit now, so that the end of the transaction outdates older snapshots. */
     void committing() {
-        TurnWork current = work;
-        if (current != null && mayHaveWritten) {
-            current.noteCommit();
+        if (part == Part.MAY_HAVE_WRITTEN) {
+            work.noteCommit();
         }
     }
 
@@ -154,18 +154,16 @@ final class TransactionTurns {
      * commit after their reads.
      */
     void noteUnknown(Throwable outcome) {
-        TurnWork current = work;
-        if (current != null && mayHaveWritten) {
-            current.noteUnknown(outcome);
+        if (part == Part.MAY_HAVE_WRITTEN) {
+            work.noteUnknown(outcome);
         }
     }
 
     /** Lets later turns start. */
     void end() {
-        TurnWork current = work;
-        if (current != null) {
+        if (exist()) {
             readsLatest = false;
-            current.end();
+            work.end();
         }
     }
 
