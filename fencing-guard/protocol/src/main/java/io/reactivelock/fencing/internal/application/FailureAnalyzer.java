@@ -109,6 +109,6 @@ final class FailureAnalyzer {
     }
 
     private Mono<Void> requireCurrentTokens(MonitoredSession<?> session) {
-        return new FenceReader(session, transaction.fence()::highestTokens).requireCurrent(transaction.chain.tokens());
+        return new FenceReader(session, transaction.fence()::highestTokens).requireCurrent(transaction.tokens());
     }
 }

@@ -85,7 +85,7 @@ final class FencedR2dbcConnection {
     }
 
     FencedLeases.Chain<Connection> leases() {
-        return controller.leases;
+        return controller.leases();
     }
 
     /** Queues a step that runs to its end even after a cancellation. It fails if the connection is closed. */
