@@ -11,7 +11,7 @@ import io.r2dbc.spi.ConnectionFactoryOptions;
 import io.r2dbc.spi.Option;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
-import io.reactivelock.fencing.internal.postgresql.PostgresFence;
+import io.reactivelock.fencing.internal.postgresql.SentSql;
 import io.reactivelock.testservers.PostgresServer;
 import java.time.Duration;
 import java.util.List;
@@ -283,7 +283,7 @@ public final class Database implements GuardDatabase {
 
     @Override
     public int commitBytes() {
-        return 6 + PostgresFence.commit(true).length(); // type, length, the text and a zero
+        return 6 + SentSql.COMMIT.length(); // type, length, the text and a zero
     }
 
     @Override

@@ -3,8 +3,7 @@ package io.reactivelock.fencing.r2dbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
-import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.postgresql.PostgresFence;
+import io.reactivelock.fencing.internal.postgresql.SentSql;
 import io.reactivelock.testservers.PostgresExtension;
 import io.reactivelock.testservers.PostgresServer;
 import java.sql.Connection;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("full")
 class FencedPlanTest {
-    private static final PostgresFence FENCE = PostgresFence.create(FencingGuardOptions.defaults());
     private static final FencingToken TOKEN = Database.token(33);
 
     @RegisterExtension
@@ -72,8 +70,8 @@ class FencedPlanTest {
                 "UPDATE stock SET part = 1 WHERE sku = $1 AND part = 0",
             })
     void evaluatesTheFenceOnceBeforeTheFirstRow(String sql) throws SQLException { // E1, E15
-        String fenced = FENCE.update("order:1", TOKEN, sql).sql();
-        int parameters = FENCE.update("order:1", TOKEN, sql).first();
+        String fenced = SentSql.update("order:1", TOKEN, sql).sql();
+        int parameters = SentSql.update("order:1", TOKEN, sql).first();
         try (Statement statement = connection.createStatement()) {
             statement.execute("PREPARE fenced AS " + fenced);
             for (String mode : List.of("force_custom_plan", "force_generic_plan")) {

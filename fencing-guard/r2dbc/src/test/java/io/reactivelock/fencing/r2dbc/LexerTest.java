@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
-import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.postgresql.PostgresFence;
+import io.reactivelock.fencing.internal.postgresql.SentSql;
 import io.reactivelock.testservers.PostgresExtension;
 import io.reactivelock.testservers.PostgresServer;
 import java.sql.Connection;
@@ -32,7 +31,6 @@ class LexerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    private static final PostgresFence FENCE = PostgresFence.create(FencingGuardOptions.defaults());
     private static final FencingToken TOKEN = Database.token(1);
 
     /** White space and comments between two parts of a statement. A $7 in a comment is no parameter. */
@@ -131,7 +129,7 @@ class LexerTest {
             try (ResultSet asked =
                     statement.executeQuery("SELECT cardinality(parameter_types) FROM pg_prepared_statements")) {
                 assertThat(asked.next()).isTrue();
-                assertThat(FENCE.update("order:1", TOKEN, sql).first()).isEqualTo(asked.getInt(1));
+                assertThat(SentSql.update("order:1", TOKEN, sql).first()).isEqualTo(asked.getInt(1));
             } finally {
                 statement.execute("DEALLOCATE ALL");
             }
@@ -151,7 +149,7 @@ class LexerTest {
                 "UPDATE log SET op = '')",
             })
     void rejectsSqlThatTheServerCannotParse(String sql) throws SQLException { // E5
-        assertThatThrownBy(() -> FENCE.update("order:1", TOKEN, sql)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> SentSql.update("order:1", TOKEN, sql)).isInstanceOf(IllegalArgumentException.class);
         try (Statement statement = connection.createStatement()) {
             assertThatThrownBy(() -> statement.execute("PREPARE asked AS " + sql))
                     .isInstanceOf(SQLException.class);

@@ -8,9 +8,9 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.postgresql.PostgresFence;
+import io.reactivelock.fencing.internal.postgresql.SentSql;
+import io.reactivelock.fencing.postgresql.internal.PostgresSchema;
 import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import java.util.List;
@@ -48,8 +48,6 @@ class StaleWritesTest {
 
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
-
-    private static final PostgresFence FENCE = PostgresFence.create(FencingGuardOptions.defaults());
 
     private final Database database = Database.create(POSTGRES.server());
     private final List<ConnectionPool> pools = Flux.fromIterable(ISOLATION)
@@ -92,8 +90,7 @@ class StaleWritesTest {
 
     @Test
     void acceptsStaleWritesWithoutTheRowLock() { // E1: the control
-        String unlocked = FENCE.createSchema()
-                .sql()
+        String unlocked = PostgresSchema.SCRIPT
                 .replaceAll("FOR UPDATE( SKIP LOCKED)?", "")
                 .replace(" AND fence.xmax = pg_current_xact_id_if_assigned()::xid", "");
         database.execute(unlocked);
@@ -196,7 +193,7 @@ class StaleWritesTest {
     }
 
     private static String inLoop(String sql) {
-        return FENCE.update("order:1", token(1), sql)
+        return SentSql.update("order:1", token(1), sql)
                 .sql()
                 .replace("$1", "p_resource")
                 .replace("$2", "p_token")

@@ -5,7 +5,7 @@ import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.fencing.mutiny.Shop.await;
 
 import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.internal.postgresql.PostgresFence;
+import io.reactivelock.fencing.postgresql.internal.PostgresSchema;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
@@ -62,7 +62,7 @@ final class Stock implements AutoCloseable {
     }
 
     Stock(PostgresServer server) {
-        this(server, PostgresFence.create(Shop.PATIENT).createSchema().sql());
+        this(server, PostgresSchema.SCRIPT);
     }
 
     Stock(PostgresServer server, String script) {

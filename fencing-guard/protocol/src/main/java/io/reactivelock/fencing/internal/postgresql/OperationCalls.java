@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The calls for long results and for the expiry of one consumer's operations, for drivers. They complement {@link
- * PostgresFence#once} and need no upgrade of the schema. The methods send nothing, and throw immediately for invalid
+ * The calls for long results and for the expiry of one consumer's operations. They complement {@link
+ * PostgresCalls#once} and need no upgrade of the schema. The methods send nothing, and throw immediately for invalid
  * arguments. Thread-safe.
  */
 final class OperationCalls {
@@ -28,16 +28,7 @@ final class OperationCalls {
 
     private OperationCalls() {}
 
-    /**
-     * Returns the call that stores the result of an operation for its retries. Send it in the transaction that recorded
-     * the operation.
-     *
-     * @param resource the resource or consumer that the operation belongs to
-     * @param operation the operation
-     * @param result the result to store
-     * @param maxResult the most characters of the result
-     * @return the call; its result is one row without a value
-     */
+    /** Stores the result of an operation for its retries. Must be sent in the transaction that has recorded it. */
     static FenceCall remember(String resource, String operation, String result, int maxResult) {
         OperationLimits.requireResult(result, maxResult);
         return new FenceCall(
@@ -47,14 +38,7 @@ final class OperationCalls {
                 List.of(resource, operation, result));
     }
 
-    /**
-     * Returns the call that deletes old operations of one resource, oldest first. Send it in auto-commit.
-     *
-     * @param resource the resource or consumer that the operations belong to
-     * @param age the age after which no retry can arrive, at least 1 second; rounded up to whole seconds
-     * @param most the maximum number of operations to delete
-     * @return the call; its result is one row with the number of deleted operations, a bigint
-     */
+    /** Deletes old operations of one resource in auto-commit, oldest first. Its row has their number. */
     static FenceCall forget(String resource, Duration age, int most) {
         PostgresNames.requireName("resource", resource);
         long seconds = OperationLimits.ageInSeconds(age);

@@ -15,7 +15,7 @@ import io.reactivelock.fencing.postgresql.internal.PostgresNames;
 import java.util.List;
 
 /**
- * The calls behind {@link FencingGuard#fenceOff} and {@link FencingGuard#highestToken}, for drivers. Send them in
+ * The calls behind {@link FencingGuard#fenceOff} and {@link FencingGuard#highestToken}. Send them in
  * auto-commit. {@code fenceOff}, {@code highestToken} and {@code blocker} use no function of the schema, so they need
  * no upgrade. The methods send nothing, and throw immediately for invalid arguments. Thread-safe.
  */
@@ -54,28 +54,16 @@ final class OperatorCalls {
     }
 
     /**
-     * Returns the call that terminates an earlier holder's session, if it has locked the fence and has stopped in the
-     * middle of a request or a reply. Only a holder whose lease is valid may send it. The call terminates no session if
-     * the database has the routine {@code fencing_guard_ends_no_session()}.
-     *
-     * @param resource the resource
-     * @param token the token of the valid lease
-     * @return the call, to send in auto-commit; a warning names the terminated session
+     * Terminates an earlier holder's session, if it has locked the fence and has stopped in the middle of a request or
+     * a reply. A warning names that session. Only a holder whose lease is valid may send the call. It terminates no
+     * session if the database has the routine {@code fencing_guard_ends_no_session()}.
      */
     static FenceCall endStuck(String resource, FencingToken token) {
         return new FenceCall(
                 "search for a stuck holder", FenceFunction.END_STUCK.call(), 0, List.of(resource, token.value()));
     }
 
-    /**
-     * Returns the call that rejects all tokens up to a value.
-     *
-     * @param resource the resource to protect
-     * @param upTo the highest token to reject, 1 to {@link FenceLimits#MAX_TOKEN}
-     * @param options the options with the lock timeout
-     * @return the call; its update count is 1, or 0 if the resource has no committed fence
-     *
-     */
+    /** Rejects all tokens up to a value. The update count is 1, or 0 if the resource has no committed fence. */
     static FenceCall fenceOff(String resource, long upTo, FencingGuardOptions options) {
         PostgresNames.requireName("resource", resource);
         if (upTo < 1 || upTo > FenceLimits.MAX_TOKEN) {
@@ -89,35 +77,18 @@ final class OperatorCalls {
                 List.of(resource, upTo, lockTimeoutMillis));
     }
 
-    /**
-     * Returns the call that reads a fence. It waits for no row lock, and fails on a standby.
-     *
-     * @param resource the protected resource
-     * @return the call; its result is one row with a text for {@link FenceReader#token}
-     */
+    /** Reads a fence as a text for {@link FenceReader#token}. It waits for no row lock, and fails on a standby. */
     static FenceCall highestToken(String resource) {
         PostgresNames.requireName("resource", resource);
         return new FenceCall("highestToken of resource '" + excerpt(resource) + "'", HIGHEST, 0, List.of(resource));
     }
 
-    /**
-     * Returns the call that finds the session that locks a fence. Send it after a lock timeout.
-     *
-     * @param resource the protected resource
-     * @return the call; its result is one row with a text for {@link #blocked}
-     */
+    /** Describes the session that locks a fence, for {@link #blocked}. */
     static FenceCall blocker(String resource) {
         return new FenceCall("search for the blocking session", BLOCKER, 0, List.of(resource));
     }
 
-    /**
-     * Explains the lock timeout of {@link #fenceOff}.
-     *
-     * @param call the call that timed out
-     * @param blocker the result of {@link #blocker}, or an empty text if the session is unknown
-     * @param timeout the translated lock timeout
-     * @return the guard's exception
-     */
+    /** Explains the lock timeout of {@link #fenceOff}. The blocker is empty if its session is unknown. */
     static FencingGuardException blocked(FenceCall call, String blocker, Throwable timeout) {
         Throwable cause = timeout.getCause();
         // an entered transaction locks no row, and only the server's message names its session and the remedy

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.FencingGuardOptions;
 
-/** The statements of a transaction without a fence, for drivers. They need no schema. Thread-safe. */
+/** The statements of a transaction without a fence. They need no schema. Thread-safe. */
 final class OwnTransaction {
     /** The placeholder is the idle timeout, which applies unless the session has a shorter one. */
     private static final String OPEN = """
@@ -29,12 +29,7 @@ final class OwnTransaction {
 
     private OwnTransaction() {}
 
-    /**
-     * Returns the statements that begin a transaction at READ COMMITTED.
-     *
-     * @param options the options with the idle timeout
-     * @return the statements, to be sent as one text
-     */
+    /** Returns the statements that begin a transaction at READ COMMITTED, to be sent as one text. */
     static String begin(FencingGuardOptions options) {
         return OPEN.formatted(options.idleInTransactionTimeout().toMillis());
     }

@@ -121,7 +121,7 @@ public final class PostgresErrors {
     }
 
     /**
-     * Translates the lock timeout of {@link PostgresFence#once}. Call it before {@link #own}.
+     * Translates the lock timeout of {@link PostgresCalls#once}. Call it before {@link #own}.
      *
      * @param what the description of the operation
      * @param error any error

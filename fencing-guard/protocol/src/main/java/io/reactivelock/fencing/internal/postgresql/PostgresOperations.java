@@ -43,7 +43,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
     /** Returns a factory for one consumer's operations. The first call in a JVM blocks to read the SQL script. */
     @Override
     public Function<String, Operation> of(String consumer, Duration maxWait) {
-        PostgresFence fence = PostgresFence.create(runner.options().lockTimeout(maxWait));
+        PostgresCalls fence = PostgresCalls.create(runner.options().lockTimeout(maxWait));
         return id -> new StoredOperation(dialect, consumer, id, fence.once(consumer, id));
     }
 
@@ -111,7 +111,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
     @Override
     public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
         FenceCall call =
-                consumer == null ? PostgresFence.forget(age, most) : OperationCalls.forget(consumer, age, most);
+                consumer == null ? PostgresCalls.forget(age, most) : OperationCalls.forget(consumer, age, most);
         return runner.execute(
                 call.what(),
                 monitored -> PostgresDialect.confirmed(call.what(), monitored.row(call))

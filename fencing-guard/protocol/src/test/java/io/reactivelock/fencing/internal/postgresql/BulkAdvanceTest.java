@@ -15,7 +15,7 @@ class BulkAdvanceTest {
     private static final FencingToken TOKEN = new FencingToken(7, new Holder(1, 2));
     private static final String HOLDER = TOKEN.holder().toString();
 
-    private final PostgresFence fence = PostgresFence.create(FencingGuardOptions.defaults());
+    private final PostgresCalls fence = PostgresCalls.create(FencingGuardOptions.defaults());
 
     @Test
     void resourcesAreSentInTheOrderOfTheirNames() { // E15

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class FenceArgumentsTest {
-    private static final PostgresFence FENCE = PostgresFence.create(FencingGuardOptions.defaults());
+    private static final PostgresCalls FENCE = PostgresCalls.create(FencingGuardOptions.defaults());
     private static final FencingToken TOKEN = new FencingToken(33, new Holder(1, 2));
     private static final String LONG = "x".repeat(1_000_000);
 

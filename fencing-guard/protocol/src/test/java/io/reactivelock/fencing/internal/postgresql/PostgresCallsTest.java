@@ -21,14 +21,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the calls that drivers get. The R2DBC guard's tests run their SQL on a server. */
-class PostgresFenceCallsTest {
+class PostgresCallsTest {
     private static final FencingToken TOKEN = new FencingToken(7, new Holder(1, 2));
     private static final String UPDATE = "UPDATE account SET balance = $1 WHERE id = $2";
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$(\\d+)");
 
-    private final PostgresFence fence = PostgresFence.create(FencingGuardOptions.defaults());
+    private final PostgresCalls fence = PostgresCalls.create(FencingGuardOptions.defaults());
 
-    static Stream<Function<PostgresFence, FenceCall>> calls() {
+    static Stream<Function<PostgresCalls, FenceCall>> calls() {
         return Stream.of(
                 fence -> fence.verifySchema(),
                 fence -> fence.enforce("account", "'account:' || id"),
@@ -42,7 +42,7 @@ class PostgresFenceCallsTest {
                 fence -> fence.once("a", "payment"),
                 fence -> OperationCalls.remember(
                         "a", "payment", "x".repeat(FenceLimits.MAX_RESULT), FenceLimits.MAX_RESULT),
-                fence -> PostgresFence.forget(Duration.ofSeconds(1), 100),
+                fence -> PostgresCalls.forget(Duration.ofSeconds(1), 100),
                 fence -> fence.update("a", TOKEN, UPDATE),
                 fence -> fence.update("a", TOKEN, "INSERT INTO account VALUES ($1)"),
                 fence -> fence.confirm("a", TOKEN));
@@ -50,7 +50,7 @@ class PostgresFenceCallsTest {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("calls")
-    void parametersFillThePlaceholdersAfterTheUsersOwn(Function<PostgresFence, FenceCall> method) {
+    void parametersFillThePlaceholdersAfterTheUsersOwn(Function<PostgresCalls, FenceCall> method) {
         FenceCall call = method.apply(fence);
         Stream<Integer> placeholders =
                 PLACEHOLDER.matcher(call.sql()).results().map(match -> Integer.valueOf(match.group(1)));
@@ -62,7 +62,7 @@ class PostgresFenceCallsTest {
         assertThat(placeholders).hasSameElementsAs(bound);
     }
 
-    static Stream<BiConsumer<PostgresFence, String>> callsWithAName() {
+    static Stream<BiConsumer<PostgresCalls, String>> callsWithAName() {
         return Stream.of(
                 (fence, name) -> fence.enforce(name, "id"),
                 (fence, name) -> fence.lift(name),
@@ -80,7 +80,7 @@ class PostgresFenceCallsTest {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("callsWithAName")
-    void nameHas1To512CharactersAndNoNul(BiConsumer<PostgresFence, String> call) {
+    void nameHas1To512CharactersAndNoNul(BiConsumer<PostgresCalls, String> call) {
         call.accept(fence, "x".repeat(512));
 
         for (String name : List.of("", "x".repeat(513), "\0x")) {
@@ -96,7 +96,7 @@ class PostgresFenceCallsTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> OperationCalls.remember(
                         "a", "payment", "x".repeat(FenceLimits.MAX_RESULT + 1), FenceLimits.MAX_RESULT));
-        assertThatIllegalArgumentException().isThrownBy(() -> PostgresFence.forget(Duration.ofMillis(999), 100));
+        assertThatIllegalArgumentException().isThrownBy(() -> PostgresCalls.forget(Duration.ofMillis(999), 100));
         assertThatIllegalArgumentException().isThrownBy(() -> fence.enforce("account", ""));
     }
 
