@@ -5,12 +5,13 @@ import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -27,36 +28,28 @@ final class RecordedStatement {
     private final String sql;
     private final UserStatement effects;
 
-    /** The {@code bind} and {@code bindNull} calls of the current binding. */
-    private @Nullable Call binds;
+    /** The latest {@code bind} or {@code bindNull} call for each parameter of the current binding. */
+    private final SequencedMap<@Nullable Object, Call> binds = new LinkedHashMap<>();
 
-    /** The {@code fetchSize} and {@code returnGeneratedValues} calls, which apply to all bindings. */
-    private @Nullable Call settings;
+    /** The latest {@code fetchSize} and {@code returnGeneratedValues} calls, which apply to all bindings. */
+    private final Map<String, Call> settings = new HashMap<>();
 
     private boolean isBound;
 
     /** Whether every value bound so far can be sent twice. A stream or buffer rules out all later retries. */
     private boolean isRepeatable = true;
 
-    private boolean returnsKeys;
-
-    /** The bindings that {@code add} has saved, or null before the first. */
-    private @Nullable List<Binding> savedBindings;
+    /** The bindings that {@code add} has saved. */
+    private final List<Binding> savedBindings = new ArrayList<>();
 
     /** Whether the driver's statement may still have bindings that have already run as statements of their own. */
     private boolean needsRebuild;
 
-    private boolean wasExecuted;
-
-    /** A linked list of calls, the latest first. Most statements are never replayed, so recording must be cheap. */
     @SuppressWarnings("ArrayRecordComponent") // never compared, and the array is the proxy's own
-    private record Call(
-            Method method,
-            @Nullable Object[] arguments,
-            @Nullable Call earlier) {}
+    private record Call(Method method, @Nullable Object[] arguments) {}
 
     /** One set of parameters, and in auto-commit a separate statement to which they are already bound. */
-    private record Binding(Call binds, @Nullable Statement statement) {}
+    private record Binding(List<Call> binds, @Nullable Statement statement) {}
 
     RecordedStatement(FencedR2dbcConnection connection, String sql) {
         this.connection = connection;
@@ -72,15 +65,11 @@ final class RecordedStatement {
     void record(Method method, @Nullable Object[] arguments) {
         switch (method.getName()) {
             case "bind", "bindNull" -> {
-                binds = new Call(method, arguments, binds);
+                binds.putLast(arguments[0], new Call(method, arguments));
                 isBound = true;
                 isRepeatable &= BindRecorder.isRepeatable(arguments[1]);
             }
-            case "fetchSize" -> settings = new Call(method, arguments, settings);
-            case "returnGeneratedValues" -> {
-                settings = new Call(method, arguments, settings);
-                returnsKeys = true;
-            }
+            case "fetchSize", "returnGeneratedValues" -> settings.put(method.getName(), new Call(method, arguments));
             case "add" -> saveBinding();
             default -> {}
         }
@@ -88,21 +77,18 @@ final class RecordedStatement {
 
     /** Saves the current binding for {@code Statement.add}, and starts the next one. */
     private void saveBinding() {
-        if (binds == null) {
-            return;
+        if (!binds.isEmpty()) {
+            savedBindings.add(binding());
+            binds.clear();
         }
-        if (savedBindings == null) {
-            savedBindings = new ArrayList<>();
-        }
-        savedBindings.add(binding(binds));
-        binds = null;
     }
 
     /**
-     * Captures a binding. In auto-commit, it binds a separate statement at once, because the application may mutate a
-     * value for the next binding. A transaction runs the original statement, and needs no copy.
+     * Captures the current binding. In auto-commit, it binds a separate statement at once, because the application may
+     * mutate a value for the next binding. A transaction runs the original statement, and needs no copy.
      */
-    private Binding binding(Call values) {
+    private Binding binding() {
+        List<Call> values = List.copyOf(binds.values());
         return new Binding(
                 values,
                 connection.controller.isAutoCommit() ? replay(values, connection.delegate.createStatement(sql)) : null);
@@ -114,79 +100,57 @@ final class RecordedStatement {
      */
     UserRequest execute(Statement delegate) {
         Statement whole = needsRebuild ? rebuild() : delegate;
-        UserRequest request = savedBindings == null ? single(whole, binds, settings) : batch(whole, savedBindings);
+        List<Call> options = List.copyOf(settings.values());
+        UserRequest request =
+                savedBindings.isEmpty() ? single(whole, List.copyOf(binds.values()), options) : batch(whole, options);
         // The MySQL drivers clear their bindings, while r2dbc-postgresql keeps them for the next execution.
         if (connection.controller.session.pool().isMySql()) {
-            needsRebuild |= savedBindings != null;
-            savedBindings = null;
-            binds = null;
-        } else if (wasExecuted) {
-            binds = withoutReplaced(binds);
+            needsRebuild |= !savedBindings.isEmpty();
+            savedBindings.clear();
+            binds.clear();
         }
-        wasExecuted = true;
         return request;
     }
 
-    private UserRequest batch(Statement whole, List<Binding> bindings) {
+    private UserRequest batch(Statement whole, List<Call> options) {
         Publisher<?> all = whole.execute();
-        List<Supplier<UserRequest>> parts = new ArrayList<>(bindings.size() + 1);
-        bindings.forEach(binding -> parts.add(part(binding, settings)));
-        if (binds != null) {
-            parts.add(part(binding(binds), settings));
+        List<Supplier<UserRequest>> parts = new ArrayList<>(savedBindings.size() + 1);
+        savedBindings.forEach(binding -> parts.add(part(binding, options)));
+        if (!binds.isEmpty()) {
+            parts.add(part(binding(), options));
         }
-        return new UserRequest(whole, all, effects.then(StatementKind.SERIES), true, returnsKeys, parts, null);
+        return new UserRequest(whole, all, effects.then(StatementKind.SERIES), true, returnsKeys(), parts, null);
     }
 
-    /** Keeps the latest value of each parameter, so that a statement does not grow with each execution. */
-    private static @Nullable Call withoutReplaced(@Nullable Call latest) {
-        Map<@Nullable Object, Call> byParameter = new LinkedHashMap<>();
-        for (Call call : inOrder(latest)) {
-            byParameter.remove(call.arguments()[0]);
-            byParameter.put(call.arguments()[0], call);
-        }
-        Call kept = null;
-        for (Call call : byParameter.values()) {
-            kept = new Call(call.method(), call.arguments(), kept);
-        }
-        return kept;
-    }
-
-    private Supplier<UserRequest> part(Binding binding, @Nullable Call options) {
+    private Supplier<UserRequest> part(Binding binding, List<Call> options) {
         Statement bound = binding.statement();
         return () -> bound == null
                 ? recreate(binding.binds(), options)
                 : single(replay(options, bound), binding.binds(), options);
     }
 
-    private UserRequest single(Statement statement, @Nullable Call values, @Nullable Call options) {
+    private UserRequest single(Statement statement, List<Call> values, List<Call> options) {
         Supplier<UserRequest> retry = isRepeatable ? () -> recreate(values, options) : null;
-        return new UserRequest(statement, statement.execute(), effects, isBound, returnsKeys, List.of(), retry);
+        return new UserRequest(statement, statement.execute(), effects, isBound, returnsKeys(), List.of(), retry);
     }
 
-    private UserRequest recreate(@Nullable Call values, @Nullable Call options) {
+    private UserRequest recreate(List<Call> values, List<Call> options) {
         return single(replay(options, replay(values, connection.delegate.createStatement(sql))), values, options);
     }
 
     private Statement rebuild() {
-        Statement whole = replay(settings, connection.delegate.createStatement(sql));
-        if (savedBindings != null) {
-            savedBindings.forEach(binding -> replay(binding.binds(), whole).add());
-        }
-        return replay(binds, whole);
+        Statement whole = replay(settings.values(), connection.delegate.createStatement(sql));
+        savedBindings.forEach(binding -> replay(binding.binds(), whole).add());
+        return replay(binds.values(), whole);
     }
 
-    private static Deque<Call> inOrder(@Nullable Call latest) {
-        Deque<Call> calls = new ArrayDeque<>();
-        for (Call call = latest; call != null; call = call.earlier()) {
-            calls.addFirst(call);
-        }
-        return calls;
+    private boolean returnsKeys() {
+        return settings.containsKey("returnGeneratedValues");
     }
 
-    /** Replays recorded calls on a statement, in their original order. */
-    private static Statement replay(@Nullable Call latest, Statement statement) {
+    private static Statement replay(Collection<Call> calls, Statement statement) {
         try {
-            for (Call call : inOrder(latest)) {
+            for (Call call : calls) {
                 call.method().invoke(statement, call.arguments());
             }
             return statement;
