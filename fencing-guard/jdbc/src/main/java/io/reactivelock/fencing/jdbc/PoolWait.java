@@ -40,7 +40,7 @@ final class PoolWait {
             throws SQLException {
         JdbcPool pool = database.pool();
         PoolWait wait = new PoolWait(pool);
-        PendingCalls pendingCalls = database.detector().forConnection(wait::interrupt);
+        PendingCalls pendingCalls = database.runner().detector().forConnection(wait::interrupt);
         pendingCalls.begin(PendingCalls.FOR_SERVER);
         try {
             return pool.checkOut(() -> borrowOrOverflow(pool, borrow));
