@@ -42,6 +42,14 @@ class FiguresTest {
     }
 
     @Test
+    void firstTableRepeatsRowsOfTheFullOne() {
+        String first = find("README.md", "\n(\\|.*?)\n\n");
+        String full = find("README.md", "## Performance and reliability(.*?)\n## ");
+
+        assertThat(full.lines()).containsAll(first.lines().toList());
+    }
+
+    @Test
     void namesTheCommitOfThePublishedRun() {
         assertThat(find("README.md", "of commit (\\w+)")).isEqualTo(find(RESULTS, "from commit (\\w+)"));
     }
