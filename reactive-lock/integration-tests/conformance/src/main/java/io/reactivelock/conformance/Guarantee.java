@@ -19,7 +19,7 @@ public enum Guarantee {
     PAUSED_HOLDER("A paused holder loses its row locks"),
     HIGHER_FENCE("A call recovers if the lock store has lost its tokens"),
     FAILED_ADVANCE("A failed advance fails the call and frees the lock"),
-    STRICT_DEFAULT("A database that defaults to SERIALIZABLE uses it for the work, and fences still advance"),
+    STRICT_DEFAULT("Locked calls succeed on a database that defaults to SERIALIZABLE, and run at that level"),
     LATE_STATEMENT("Nothing is written through the work's connection or lease after the call"),
     LOCK_IN_TRANSACTION("A lock inside a transaction lasts until that transaction ends"),
     ENFORCED_TABLE("An enforced table accepts only the holder's writes"),
