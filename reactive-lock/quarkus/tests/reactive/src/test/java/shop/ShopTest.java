@@ -221,16 +221,16 @@ class ShopTest {
 
     @Test
     void acceptsAConnectionOnlyFromInsideAFencedTransaction() throws Throwable {
-        add("quince");
-        Supplier<Uni<Void>> passing = () -> pool.withTransaction(connection -> direct.sellOn(connection, "quince"));
+        add("medlar");
+        Supplier<Uni<Void>> passing = () -> pool.withTransaction(connection -> direct.sellOn(connection, "medlar"));
 
         assertThatThrownBy(() -> VertxContextSupport.subscribeAndAwait(passing))
                 .hasMessageContaining("was given a connection from before its lock");
         VertxContextSupport.subscribeAndAwait(() -> direct.locked(
-                "quince", () -> pool.getConnection().chain(connection -> direct.sellOn(connection, "quince"))));
-        VertxContextSupport.subscribeAndAwait(() -> direct.sellOn(pool, "quince"));
+                "medlar", () -> pool.getConnection().chain(connection -> direct.sellOn(connection, "medlar"))));
+        VertxContextSupport.subscribeAndAwait(() -> direct.sellOn(pool, "medlar"));
 
-        assertThat(sold("quince")).isEqualTo(2);
+        assertThat(sold("medlar")).isEqualTo(2);
     }
 
     @Test

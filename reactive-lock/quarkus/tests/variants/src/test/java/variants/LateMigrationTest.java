@@ -21,8 +21,8 @@ class LateMigrationTest {
 
     @RegisterExtension
     static final QuarkusUnitTest APPLICATION = Applications.with("agroal", "jdbc-postgresql", "flyway", "flyway-postgresql")
-            // The lock store keeps one of them.
-            .overrideConfigKey("quarkus.datasource.jdbc.max-size", "3");
+            // The lock store keeps two of them.
+            .overrideConfigKey("quarkus.datasource.jdbc.max-size", "4");
 
     @Singleton
     static class Sales {
