@@ -11,8 +11,8 @@
  *
  * <p>{@code DataSourcePostProcessor} and {@code ConnectionFactoryPostProcessor} replace each pool bean with a proxy,
  * which passes {@code getConnection()} or {@code create()} to the pool's {@code PoolFence}. Transaction managers and
- * repositories are injected with that proxy, so they need not know about locks. {@code FencedPools} is the registry of
- * all pools.
+ * repositories are injected with that proxy, so they need not know about locks. {@code PoolProxies} creates it,
+ * {@code PoolBeans} knows which pool is primary, and {@code FencedPools} is the registry of all pools.
  *
  * <h2>A call on JDBC</h2>
  *
