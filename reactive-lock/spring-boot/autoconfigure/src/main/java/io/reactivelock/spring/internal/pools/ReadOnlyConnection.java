@@ -2,19 +2,19 @@ package io.reactivelock.spring.internal.pools;
 
 import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
-import io.r2dbc.spi.ConnectionMetadata;
-import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.Option;
 import io.r2dbc.spi.Result;
-import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
-import io.r2dbc.spi.ValidationDepth;
 import io.r2dbc.spi.Wrapped;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.text.StatementText;
-import java.time.Duration;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.springframework.aop.support.AopUtils;
 
 /**
  * Declares each transaction of an unfenced R2DBC connection READ ONLY, so that the server rejects a lock holder's
@@ -23,7 +23,37 @@ import org.reactivestreams.Publisher;
  * @param rejection the reason with which a recognised write fails, or null if the session is read-only. Such a write could
  *     otherwise run in auto-commit mode
  */
-record ReadOnlyConnection(Connection delegate, @Nullable String rejection) implements Connection, Wrapped<Connection> {
+record ReadOnlyConnection(Connection delegate, @Nullable String rejection) implements InvocationHandler {
+    private static final Object[] NONE = {};
+
+    Connection proxy() {
+        Class<?>[] types = {Connection.class, Wrapped.class};
+        return (Connection) Proxy.newProxyInstance(Connection.class.getClassLoader(), types, this);
+    }
+
+    @Override
+    public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] arguments)
+            throws Throwable {
+        Object first = arguments == null ? null : arguments[0];
+        return switch (method.getName()) {
+            case "equals" -> proxy == first;
+            case "unwrap" -> first == null ? delegate : InvocationHandler.invokeDefault(proxy, method, first);
+            case "beginTransaction" -> delegate.beginTransaction(new ReadOnly((TransactionDefinition) first));
+            case "createStatement" -> delegate.createStatement(requireNoWrite((String) Objects.requireNonNull(first)));
+            case "createBatch" -> createBatch();
+            default -> AopUtils.invokeJoinpointUsingReflection(delegate, method, arguments == null ? NONE : arguments);
+        };
+    }
+
+    private record ReadOnly(@Nullable TransactionDefinition others) implements TransactionDefinition {
+        @Override
+        public <T> @Nullable T getAttribute(Option<T> option) {
+            if (READ_ONLY.equals(option)) {
+                return option.cast(true);
+            }
+            return others == null ? null : others.getAttribute(option);
+        }
+    }
 
     private String requireNoWrite(String sql) {
         if (rejection != null && (StatementText.hasWrite(sql) || callsPostgresProcedure(sql))) {
@@ -35,47 +65,11 @@ record ReadOnlyConnection(Connection delegate, @Nullable String rejection) imple
     /** In a transaction, the server decides, so a procedure that only reads can run there. */
     private boolean callsPostgresProcedure(String sql) {
         return StatementText.hasProcedureCall(sql)
-                && isAutoCommit()
-                && getMetadata().getDatabaseProductName().contains("PostgreSQL");
+                && delegate.isAutoCommit()
+                && delegate.getMetadata().getDatabaseProductName().contains("PostgreSQL");
     }
 
-    @Override
-    public Publisher<Void> beginTransaction(TransactionDefinition definition) {
-        return delegate.beginTransaction(new TransactionDefinition() {
-            @Override
-            public <T> @Nullable T getAttribute(Option<T> option) {
-                return READ_ONLY.equals(option) ? option.cast(true) : definition.getAttribute(option);
-            }
-        });
-    }
-
-    @Override
-    public Connection unwrap() {
-        return delegate;
-    }
-
-    @Override
-    public Publisher<Void> beginTransaction() {
-        return beginTransaction(new TransactionDefinition() {
-            @Override
-            public <T> @Nullable T getAttribute(Option<T> option) {
-                return null;
-            }
-        });
-    }
-
-    @Override
-    public Publisher<Void> close() {
-        return delegate.close();
-    }
-
-    @Override
-    public Publisher<Void> commitTransaction() {
-        return delegate.commitTransaction();
-    }
-
-    @Override
-    public Batch createBatch() {
+    private Batch createBatch() {
         Batch batch = delegate.createBatch();
         return new Batch() {
             @Override
@@ -89,70 +83,5 @@ record ReadOnlyConnection(Connection delegate, @Nullable String rejection) imple
                 return batch.execute();
             }
         };
-    }
-
-    @Override
-    public Publisher<Void> createSavepoint(String name) {
-        return delegate.createSavepoint(name);
-    }
-
-    @Override
-    public Statement createStatement(String sql) {
-        return delegate.createStatement(requireNoWrite(sql));
-    }
-
-    @Override
-    public boolean isAutoCommit() {
-        return delegate.isAutoCommit();
-    }
-
-    @Override
-    public ConnectionMetadata getMetadata() {
-        return delegate.getMetadata();
-    }
-
-    @Override
-    public IsolationLevel getTransactionIsolationLevel() {
-        return delegate.getTransactionIsolationLevel();
-    }
-
-    @Override
-    public Publisher<Void> releaseSavepoint(String name) {
-        return delegate.releaseSavepoint(name);
-    }
-
-    @Override
-    public Publisher<Void> rollbackTransaction() {
-        return delegate.rollbackTransaction();
-    }
-
-    @Override
-    public Publisher<Void> rollbackTransactionToSavepoint(String name) {
-        return delegate.rollbackTransactionToSavepoint(name);
-    }
-
-    @Override
-    public Publisher<Void> setAutoCommit(boolean autoCommit) {
-        return delegate.setAutoCommit(autoCommit);
-    }
-
-    @Override
-    public Publisher<Void> setLockWaitTimeout(Duration timeout) {
-        return delegate.setLockWaitTimeout(timeout);
-    }
-
-    @Override
-    public Publisher<Void> setStatementTimeout(Duration timeout) {
-        return delegate.setStatementTimeout(timeout);
-    }
-
-    @Override
-    public Publisher<Void> setTransactionIsolationLevel(IsolationLevel level) {
-        return delegate.setTransactionIsolationLevel(level);
-    }
-
-    @Override
-    public Publisher<Boolean> validate(ValidationDepth depth) {
-        return delegate.validate(depth);
     }
 }
