@@ -10,6 +10,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import java.time.Duration;
@@ -43,7 +44,7 @@ record FencedPool(ConnectionFactory factory, R2dbcFencingGuard guard, CheckedCon
     /** Borrows a connection that checks the lease, whichever pool has fenced it. */
     Mono<Connection> connect(Lease lease) {
         return Mono.deferContextual(context -> {
-                    SortedMap<String, FencingToken> tokens = CheckedConnections.fencedTokens(context);
+                    SortedMap<String, FencingToken> tokens = FencedLeases.anywhere(context);
                     Mono<Connection> borrow = Mono.from(factory.create());
                     return connections.hasAdvanced(tokens)
                             ? connections.create(borrow)
