@@ -5,6 +5,8 @@ import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.operate.page.LockPageServer;
 import io.reactivelock.redis.RedisLockBackend;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.util.List;
 
 class Main {
     public static void main(String[] arguments) throws Exception {
@@ -12,7 +14,8 @@ class Main {
         LockClient locks = LockClient.create(backend);
         locks.connect().block(); // a cold JVM can take longer than a request may
         LockOperations operations = LockOperations.create(backend);
-        try (LockPageServer server = LockPageServer.start(LockPage.create(operations, "Redis"));
+        InetSocketAddress address = new InetSocketAddress("127.0.0.1", 0);
+        try (LockPageServer server = LockPageServer.start(LockPage.create(operations, "Redis"), address, List.of());
                 InputStream page = server.uri().toURL().openStream()) {
             System.out.println("the page has " + page.readAllBytes().length + " bytes");
         }
