@@ -96,16 +96,6 @@ function showEvents() {
   fill(at('events'), overview.events?.length ? make('ol', '', overview.events.map(entry)) : make('p', 'note', reason));
 }
 
-function showGroups() {
-  const groups = overview.groups ?? [];
-  at('grouping').hidden = !groups.some(group => group.name !== undefined);
-  fill(at('groups'), groups.map(group => make('tr', '',
-    make('td', '', group.name === undefined ? make('span', 'quiet', 'Others') : named(group.name)),
-    make('td', 'number', number(group.held)),
-    make('td', 'number', group.waiting ? number(group.waiting) : '–'),
-    make('td', 'number', duration(group.longest)))));
-}
-
 function showProblems() {
   const problems = connectionFailure ? [['The page is not live.', connectionFailure]] : [
     ...(overview?.problems ?? []).map(problem => [PARTS[problem.part], problem.message]),
@@ -126,7 +116,6 @@ function render() {
   showFigures();
   showTable();
   showEvents();
-  showGroups();
   showFreeing();
   fill(at('rights'), overview.operator === undefined ? 'Read-only' : untrusted(overview.operator));
   at('rights').hidden = false;

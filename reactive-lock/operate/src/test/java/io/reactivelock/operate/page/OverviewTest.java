@@ -51,7 +51,6 @@ class OverviewTest extends PageScene {
         assertThat(overview.at("/figures/held").asInt()).isEqualTo(4);
         assertThat(overview.at("/figures/waiting").asInt()).isEqualTo(3);
         assertThat(overview.at("/figures/longest").asInt()).isEqualTo(17_000);
-        assertThat(each(overview.get("groups"), "name")).containsExactly("order", "job");
     }
 
     @Test
@@ -76,7 +75,7 @@ class OverviewTest extends PageScene {
     }
 
     @Test
-    @DisplayName("stays small with thousands of locks and groups, and keeps a row for the oldest lock")
+    @DisplayName("stays small with thousands of locks, and keeps a row for the oldest lock")
     void staysSmallWithThousandsOfLocks() {
         hold("z:oldest");
         seconds(1);
@@ -88,7 +87,6 @@ class OverviewTest extends PageScene {
         JsonNode overview = overview(READER, 2);
 
         assertThat(each(overview.get("rows"), "name")).hasSize(Ranking.ROWS).contains("z:oldest");
-        assertThat(each(overview.get("groups"), "held")).hasSize(9).endsWith("1993");
         assertThat(overview.at("/figures/held").asInt()).isEqualTo(2001);
         assertThat(overview.toString().length()).isLessThan(10_000);
     }
@@ -186,7 +184,7 @@ class OverviewTest extends PageScene {
     }
 
     @Test
-    @DisplayName("has a masked name in no row, group, event or problem")
+    @DisplayName("has a masked name in no row, event or problem")
     void hidesAMaskedNameEverywhere() {
         hold("public");
         await(post(OPERATOR, revocation("order:1", hold("order:1")), JSON));
