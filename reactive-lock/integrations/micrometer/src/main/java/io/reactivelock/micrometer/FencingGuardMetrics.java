@@ -12,10 +12,9 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.UnaryOperator;
 
 /**
- * Observer that records the guard meters of {@link LockMeterDocumentation}. A guard does not know lock groups, so the
+ * Observer that records the guard meters of {@code docs/operate.md}. A guard does not know lock groups, so the
  * {@code resource} tag is the resource name up to its first {@code :}, or {@code other} if it has none.
  *
  * <p>The first event for a tag value registers all its meters, and they are never removed. Thread-safe and
@@ -23,7 +22,7 @@ import java.util.function.UnaryOperator;
  */
 public final class FencingGuardMetrics implements FencingGuardObserver {
     private final Meters meters;
-    private final UnaryOperator<String> tagValue;
+    private final GroupLimit groups = new GroupLimit();
     private final Map<String, ResourceMeters> byTag = new ConcurrentHashMap<>();
     private final Map<FencingGuardException.Kind, Counter> failures;
     private final Map<String, Map<RequestOutcome, Counter>> requests = new ConcurrentHashMap<>();
@@ -31,18 +30,17 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
     private record ResourceMeters(Counter stale, Timer advance, Counter retries, Counter endedSessions) {
         static ResourceMeters of(Meters meters, String resource) {
             return new ResourceMeters(
-                    meters.counter(LockMeterDocumentation.GUARD_STALE, resource),
-                    meters.timer(LockMeterDocumentation.GUARD_ADVANCE, resource),
-                    meters.counter(LockMeterDocumentation.GUARD_RETRIES, resource),
-                    meters.counter(LockMeterDocumentation.GUARD_SESSIONS_ENDED, resource));
+                    meters.counter(LockMeter.GUARD_STALE, resource),
+                    meters.timer(LockMeter.GUARD_ADVANCE, resource),
+                    meters.counter(LockMeter.GUARD_RETRIES, resource),
+                    meters.counter(LockMeter.GUARD_SESSIONS_ENDED, resource));
         }
     }
 
-    private FencingGuardMetrics(MeterRegistry registry, UnaryOperator<String> tagValue) {
+    private FencingGuardMetrics(MeterRegistry registry) {
         meters = new Meters(Objects.requireNonNull(registry, "registry"));
-        this.tagValue = tagValue;
         failures = Meters.each(
-                FencingGuardException.Kind.class, kind -> meters.counter(LockMeterDocumentation.GUARD_FAILURES, kind));
+                FencingGuardException.Kind.class, kind -> meters.counter(LockMeter.GUARD_FAILURES, kind));
     }
 
     /**
@@ -53,23 +51,11 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
      * @return the observer
      */
     public static FencingGuardMetrics create(MeterRegistry registry) {
-        GroupLimit groups = new GroupLimit();
-        return new FencingGuardMetrics(registry, resource -> groups.tag(LockRequest.groupOf(resource)));
-    }
-
-    /**
-     * Creates an observer that tags meters with the full resource name. Use it only for a small, fixed set of names:
-     * each name adds six time series, which are never removed.
-     *
-     * @param registry the registry for the meters
-     * @return the observer
-     */
-    public static FencingGuardMetrics withResourceNames(MeterRegistry registry) {
-        return new FencingGuardMetrics(registry, UnaryOperator.identity());
+        return new FencingGuardMetrics(registry);
     }
 
     private ResourceMeters of(String resource) {
-        String tag = tagValue.apply(resource);
+        String tag = groups.tag(LockRequest.groupOf(resource));
         ResourceMeters known = byTag.get(tag); // avoids the lock that computeIfAbsent may take
         return known != null ? known : byTag.computeIfAbsent(tag, unseen -> ResourceMeters.of(meters, unseen));
     }
@@ -105,7 +91,7 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
                 consumer,
                 unseen -> Meters.each(
                         RequestOutcome.class,
-                        each -> meters.counter(LockMeterDocumentation.GUARD_REQUESTS, unseen, each)));
+                        each -> meters.counter(LockMeter.GUARD_REQUESTS, unseen, each)));
         Objects.requireNonNull(counters.get(outcome)).increment();
     }
 }

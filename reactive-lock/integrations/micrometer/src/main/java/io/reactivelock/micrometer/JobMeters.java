@@ -22,14 +22,14 @@ final class JobMeters {
     JobMeters(Meters meters, String name) {
         this.meters = meters;
         this.name = name;
-        runs = Meters.each(JobOutcome.class, outcome -> meters.counter(LockMeterDocumentation.JOB_RUNS, name, outcome));
+        runs = Meters.each(JobOutcome.class, outcome -> meters.counter(LockMeter.JOB_RUNS, name, outcome));
     }
 
     /** A job whose caller names the period is never scheduled, so it has no gauges. */
     synchronized void follow(ObservedJob scheduled) {
         if (job == null) {
-            meters.gauge(LockMeterDocumentation.JOB_LAST_SUCCESS, () -> epochSeconds(ObservedJob::lastSuccess), name);
-            meters.gauge(LockMeterDocumentation.JOB_DUE, () -> epochSeconds(ObservedJob::due), name);
+            meters.gauge(LockMeter.JOB_LAST_SUCCESS, () -> epochSeconds(ObservedJob::lastSuccess), name);
+            meters.gauge(LockMeter.JOB_DUE, () -> epochSeconds(ObservedJob::due), name);
         }
         job = scheduled;
         epochSeconds(ObservedJob::due); // starts to read the store, so that the first scrape has a value

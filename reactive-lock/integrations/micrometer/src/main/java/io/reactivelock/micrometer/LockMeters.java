@@ -25,19 +25,19 @@ final class LockMeters {
     private final AtomicLong waiting = new AtomicLong();
 
     LockMeters(Meters meters, String lock) {
-        acquired = meters.timer(LockMeterDocumentation.ACQUIRE, lock, "acquired");
+        acquired = meters.timer(LockMeter.ACQUIRE, lock, "acquired");
         for (AcquireEnd end : AcquireEnd.values()) {
-            ended.put(end, meters.timer(LockMeterDocumentation.ACQUIRE, lock, outcome(end)));
+            ended.put(end, meters.timer(LockMeter.ACQUIRE, lock, outcome(end)));
         }
-        released = meters.timer(LockMeterDocumentation.HOLD, lock, "released");
-        lost = meters.timer(LockMeterDocumentation.HOLD, lock, "lost");
-        dropped = meters.timer(LockMeterDocumentation.HOLD, lock, "dropped");
+        released = meters.timer(LockMeter.HOLD, lock, "released");
+        lost = meters.timer(LockMeter.HOLD, lock, "lost");
+        dropped = meters.timer(LockMeter.HOLD, lock, "dropped");
         losses = Meters.each(
-                LeaseLoss.Reason.class, reason -> meters.counter(LockMeterDocumentation.LOST, lock, reason));
-        localHandOffs = meters.counter(LockMeterDocumentation.HANDOFFS, lock, "local");
-        backendHandOffs = meters.counter(LockMeterDocumentation.HANDOFFS, lock, "backend");
-        meters.gauge(LockMeterDocumentation.HELD, () -> atLeastZero(held), lock);
-        meters.gauge(LockMeterDocumentation.WAITING, () -> atLeastZero(waiting), lock);
+                LeaseLoss.Reason.class, reason -> meters.counter(LockMeter.LOST, lock, reason));
+        localHandOffs = meters.counter(LockMeter.HANDOFFS, lock, "local");
+        backendHandOffs = meters.counter(LockMeter.HANDOFFS, lock, "backend");
+        meters.gauge(LockMeter.HELD, () -> atLeastZero(held), lock);
+        meters.gauge(LockMeter.WAITING, () -> atLeastZero(waiting), lock);
     }
 
     private static String outcome(AcquireEnd end) {

@@ -13,11 +13,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Observer that records the lock meters of {@link LockMeterDocumentation}.
+ * Observer that records the lock meters of {@code docs/operate.md}.
  *
  * <p>The first event of a lock group registers all its meters, and they are never removed. Share one instance among all
  * clients that use the same registry, because a second instance cannot register its gauges.
@@ -26,10 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LockMetrics implements LockObserver {
     private final Meters meters;
-
-    /** Maps a lock's group and name to the value of the {@code lock} tag. */
-    private final BinaryOperator<String> tagValue;
-
+    private final GroupLimit groups = new GroupLimit();
     private final Map<String, LockMeters> byTag = new ConcurrentHashMap<>();
     private final Map<String, JobMeters> jobs = new ConcurrentHashMap<>();
     private final GroupLimit jobNames = new GroupLimit();
@@ -41,13 +37,12 @@ public final class LockMetrics implements LockObserver {
     /** Dropped leases that have not ended yet, by identity. Usually empty. */
     private final Set<Lease> dropped = ConcurrentHashMap.newKeySet();
 
-    private LockMetrics(MeterRegistry registry, BinaryOperator<String> tagValue) {
+    private LockMetrics(MeterRegistry registry) {
         meters = new Meters(Objects.requireNonNull(registry, "registry"));
-        this.tagValue = tagValue;
-        renewed = meters.counter(LockMeterDocumentation.RENEWALS, "renewed");
-        renewalsLost = meters.counter(LockMeterDocumentation.RENEWALS, "lost");
-        renewalsFailed = meters.counter(LockMeterDocumentation.RENEWALS, "failed");
-        renewalRound = meters.timer(LockMeterDocumentation.RENEWAL_ROUND);
+        renewed = meters.counter(LockMeter.RENEWALS, "renewed");
+        renewalsLost = meters.counter(LockMeter.RENEWALS, "lost");
+        renewalsFailed = meters.counter(LockMeter.RENEWALS, "failed");
+        renewalRound = meters.timer(LockMeter.RENEWAL_ROUND);
     }
 
     /**
@@ -58,19 +53,7 @@ public final class LockMetrics implements LockObserver {
      * @return the observer
      */
     public static LockMetrics create(MeterRegistry registry) {
-        GroupLimit groups = new GroupLimit();
-        return new LockMetrics(registry, (group, name) -> groups.tag(group));
-    }
-
-    /**
-     * Creates an observer that tags meters with the full lock name. Use it only for a small, fixed set of names: each
-     * name adds about thirty time series, which are never removed.
-     *
-     * @param registry the registry for the meters
-     * @return the observer
-     */
-    public static LockMetrics withLockNames(MeterRegistry registry) {
-        return new LockMetrics(registry, (group, name) -> name);
+        return new LockMetrics(registry);
     }
 
     private LockMeters of(Acquire acquire) {
@@ -82,7 +65,7 @@ public final class LockMetrics implements LockObserver {
     }
 
     private LockMeters of(String group, String name) {
-        String lock = tagValue.apply(group, name);
+        String lock = groups.tag(group);
         LockMeters known = byTag.get(lock); // avoids the lock that computeIfAbsent may take
         return known != null ? known : byTag.computeIfAbsent(lock, unseen -> register(unseen, name));
     }
@@ -92,7 +75,7 @@ public final class LockMetrics implements LockObserver {
      * advances the fence, the guard reports nothing before that write.
      */
     private LockMeters register(String lock, String name) {
-        meters.counter(LockMeterDocumentation.GUARD_STALE, LockRequest.groupOf(name));
+        meters.counter(LockMeter.GUARD_STALE, LockRequest.groupOf(name));
         return new LockMeters(meters, lock);
     }
 

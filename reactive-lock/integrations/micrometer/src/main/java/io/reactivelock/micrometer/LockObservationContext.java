@@ -32,7 +32,10 @@ public final class LockObservationContext extends Observation.Context {
         return request;
     }
 
-    /** {@return the outcome, or {@code unknown} until the observation ends} */
+    /**
+     * {@return the outcome, or {@code unknown} until the observation ends} An acquire ends as {@code acquired}, {@code
+     * timeout}, {@code busy}, {@code error} or {@code cancelled}, and a hold as {@code released} or {@code lost}.
+     */
     public String getOutcome() {
         return outcome;
     }

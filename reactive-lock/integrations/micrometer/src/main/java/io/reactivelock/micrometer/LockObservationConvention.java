@@ -5,8 +5,6 @@ import io.micrometer.common.KeyValues;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationConvention;
 import io.reactivelock.FencingToken;
-import io.reactivelock.micrometer.LockObservationDocumentation.HighKey;
-import io.reactivelock.micrometer.LockObservationDocumentation.LowKey;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,14 +38,13 @@ public interface LockObservationConvention extends ObservationConvention<LockObs
 
     @Override
     default KeyValues getLowCardinalityKeyValues(LockObservationContext context) {
-        return KeyValues.of(LowKey.LOCK.withValue(context.groupTag()), LowKey.OUTCOME.withValue(context.getOutcome()));
+        return KeyValues.of("lock", context.groupTag(), "outcome", context.getOutcome());
     }
 
     @Override
     default KeyValues getHighCardinalityKeyValues(LockObservationContext context) {
         FencingToken token = context.getToken();
-        return KeyValues.of(
-                HighKey.LOCK_NAME.withValue(context.getRequest().name()),
-                HighKey.LOCK_TOKEN.withValue(token == null ? KeyValue.NONE_VALUE : Long.toString(token.value())));
+        String value = token == null ? KeyValue.NONE_VALUE : Long.toString(token.value());
+        return KeyValues.of("lock.name", context.getRequest().name(), "lock.token", value);
     }
 }

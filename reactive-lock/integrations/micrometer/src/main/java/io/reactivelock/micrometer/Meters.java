@@ -10,26 +10,26 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Factory of the meters in {@link LockMeterDocumentation}. Tag values are passed in the order of the tag keys. */
+/** Factory of the meters in {@link LockMeter}. Tag values are passed in the order of the tag keys. */
 record Meters(MeterRegistry registry) {
-    Timer timer(LockMeterDocumentation meter, String... values) {
-        return Timer.builder(meter.getName())
-                .description(meter.description())
+    Timer timer(LockMeter meter, String... values) {
+        return Timer.builder(meter.id)
+                .description(meter.description)
                 .tags(tags(meter, values))
                 .register(registry);
     }
 
-    Counter counter(LockMeterDocumentation meter, String... values) {
-        return Counter.builder(meter.getName())
-                .description(meter.description())
+    Counter counter(LockMeter meter, String... values) {
+        return Counter.builder(meter.id)
+                .description(meter.description)
                 .tags(tags(meter, values))
                 .register(registry);
     }
 
-    void gauge(LockMeterDocumentation meter, Supplier<Number> value, String... values) {
-        Gauge.builder(meter.getName(), value)
-                .baseUnit(meter.getBaseUnit())
-                .description(meter.description())
+    void gauge(LockMeter meter, Supplier<Number> value, String... values) {
+        Gauge.builder(meter.id, value)
+                .baseUnit(meter == LockMeter.JOB_LAST_SUCCESS || meter == LockMeter.JOB_DUE ? "seconds" : null)
+                .description(meter.description)
                 .tags(tags(meter, values))
                 .register(registry);
     }
@@ -43,10 +43,10 @@ record Meters(MeterRegistry registry) {
         return meters;
     }
 
-    private static String[] tags(LockMeterDocumentation meter, String... values) {
+    private static String[] tags(LockMeter meter, String... values) {
         String[] tags = new String[2 * values.length];
         for (int i = 0; i < values.length; i++) {
-            tags[2 * i] = meter.getKeyNames()[i].asString();
+            tags[2 * i] = meter.tagKeys.get(i);
             tags[2 * i + 1] = values[i];
         }
         return tags;

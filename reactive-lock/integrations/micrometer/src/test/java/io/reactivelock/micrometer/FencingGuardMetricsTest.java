@@ -59,13 +59,6 @@ class FencingGuardMetricsTest {
     }
 
     @Test
-    void countsByResourceNameOnRequest() {
-        FencingGuardMetrics.withResourceNames(registry).refused(new StaleTokenException("order:2", 6, 7, null));
-
-        assertThat(count("fencing.guard.stale", "resource", "order:2")).isOne();
-    }
-
-    @Test
     void countsRequestsByOutcome() {
         FencingGuardObserver.all(FencingGuardObserver.NONE, FencingGuardMetrics.create(registry))
                 .requestEnded("payments", FencingGuardObserver.RequestOutcome.REPLAY);

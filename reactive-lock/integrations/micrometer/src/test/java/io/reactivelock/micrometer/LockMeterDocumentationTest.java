@@ -2,14 +2,12 @@ package io.reactivelock.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.micrometer.common.docs.KeyName;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -20,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares the emitted meters with their documentation, in the enum and on the page. */
+/** Compares the emitted meters with the table of the manual. */
 class LockMeterDocumentationTest {
     private static final Path PAGE = Path.of("../../../docs/operate.md");
     private static final Pattern ROW = Pattern.compile("^\\| `([a-z.]+)` \\| (\\w+) \\| (.*?) \\|");
@@ -30,13 +28,6 @@ class LockMeterDocumentationTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     private record Described(String type, Set<String> tags) {}
-
-    @Test
-    void theEnumListsExactlyTheEmittedMeters() {
-        EveryEvent.trigger(registry);
-
-        assertThat(emitted()).isEqualTo(documented());
-    }
 
     @Test
     void thePageListsExactlyTheEmittedMeters() throws IOException {
@@ -75,7 +66,7 @@ class LockMeterDocumentationTest {
             }
         }
 
-        assertThat(described).isEqualTo(documented());
+        assertThat(described).isEqualTo(emitted());
         assertThat(describedValues).isEqualTo(values);
     }
 
@@ -91,19 +82,6 @@ class LockMeterDocumentationTest {
             emitted.put(meter.getId().getName(), described);
         }
         return emitted;
-    }
-
-    private static Map<String, Described> documented() {
-        return Stream.of(LockMeterDocumentation.values())
-                .collect(Collectors.toMap(
-                        LockMeterDocumentation::getName,
-                        meter -> new Described(
-                                text(meter.getType()),
-                                List.of(meter.getKeyNames()).stream()
-                                        .map(KeyName::asString)
-                                        .collect(Collectors.toCollection(TreeSet::new))),
-                        (a, b) -> a,
-                        TreeMap::new));
     }
 
     private static String text(Meter.Type type) {

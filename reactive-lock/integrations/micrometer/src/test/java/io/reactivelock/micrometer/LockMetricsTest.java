@@ -179,14 +179,9 @@ class LockMetricsTest {
     }
 
     @Test
-    void tagsWithTheGroupUnlessNamesAreRequested() {
+    void tagsWithTheGroup() {
         acquire(locks);
         assertThat(lockTags()).containsOnly("order");
-
-        registry.clear();
-        client(LockMetrics.withLockNames(registry)).tryAcquire(REQUEST).subscribe();
-        time.advanceTime();
-        assertThat(lockTags()).containsOnly("order:1");
     }
 
     private List<String> lockTags() {

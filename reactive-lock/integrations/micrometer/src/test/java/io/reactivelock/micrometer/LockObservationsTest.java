@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.common.KeyValues;
-import io.micrometer.common.docs.KeyName;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
@@ -32,7 +31,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -121,16 +119,16 @@ class LockObservationsTest {
         return Objects.requireNonNull(reference.get());
     }
 
-    private static @Nullable String value(Observation.Context context, KeyName key) {
+    private static @Nullable String value(Observation.Context context, String key) {
         return context.getAllKeyValues().stream()
-                .filter(value -> value.getKey().equals(key.asString()))
+                .filter(value -> value.getKey().equals(key))
                 .map(value -> value.getValue())
                 .findFirst()
                 .orElse(null);
     }
 
     private static @Nullable String outcome(Observation.Context context) {
-        return value(context, LockObservationDocumentation.LowKey.OUTCOME);
+        return value(context, "outcome");
     }
 
     private static Observation.@Nullable ContextView parent(Observation.Context context) {
@@ -195,9 +193,9 @@ class LockObservationsTest {
         assertThat(parent(only("select"))).isEqualTo(hold);
         assertThat(parent(only("update"))).isEqualTo(hold);
         assertThat(outcome(hold)).isEqualTo("released");
-        assertThat(value(hold, LockObservationDocumentation.LowKey.LOCK)).isEqualTo("order");
-        assertThat(value(hold, LockObservationDocumentation.HighKey.LOCK_NAME)).isEqualTo("order:1");
-        assertThat(value(hold, LockObservationDocumentation.HighKey.LOCK_TOKEN))
+        assertThat(value(hold, "lock")).isEqualTo("order");
+        assertThat(value(hold, "lock.name")).isEqualTo("order:1");
+        assertThat(value(hold, "lock.token"))
                 .isEqualTo(Long.toString(got(held).token().value()));
         assertThat(acquire.getContextualName()).isEqualTo("acquire order");
         assertThat(hold.getContextualName()).isEqualTo("hold order");
@@ -268,7 +266,7 @@ class LockObservationsTest {
         StepVerifier.create(locks.tryAcquire(REQUEST)).verifyComplete();
 
         assertThat(outcome(only(ACQUIRE))).isEqualTo("busy");
-        assertThat(value(only(ACQUIRE), LockObservationDocumentation.HighKey.LOCK_TOKEN))
+        assertThat(value(only(ACQUIRE), "lock.token"))
                 .isEqualTo("none");
         assertThat(all(HOLD)).isEmpty();
         assertStopped(ACQUIRE);
@@ -495,14 +493,10 @@ class LockObservationsTest {
         for (LockObservationDocumentation observed : LockObservationDocumentation.values()) {
             Observation.Context context = only(observed.getName());
             assertThat(context.getLowCardinalityKeyValues().stream().map(value -> value.getKey()))
-                    .containsExactlyInAnyOrderElementsOf(keys(observed.getLowCardinalityKeyNames()));
+                    .containsExactlyInAnyOrder("lock", "outcome");
             assertThat(context.getHighCardinalityKeyValues().stream().map(value -> value.getKey()))
-                    .containsExactlyInAnyOrderElementsOf(keys(observed.getHighCardinalityKeyNames()));
+                    .containsExactlyInAnyOrder("lock.name", "lock.token");
         }
-    }
-
-    private static List<String> keys(KeyName... names) {
-        return Stream.of(names).map(KeyName::asString).toList();
     }
 
     /** Bad arguments fail at call time, not on subscription, as they do without observations. */

@@ -165,10 +165,10 @@ class MonitoringTest {
                 .map(selector -> selector.group(1))
                 .collect(Collectors.toSet());
 
-        assertThat(LockMeterDocumentation.values())
+        assertThat(LockMeter.values())
                 .allSatisfy(meter -> assertThat(shown)
-                        .as(meter.getName())
-                        .anyMatch(series -> series.startsWith(meter.getName().replace('.', '_'))));
+                        .as(meter.id)
+                        .anyMatch(series -> series.startsWith(meter.id.replace('.', '_'))));
     }
 
     @Test
