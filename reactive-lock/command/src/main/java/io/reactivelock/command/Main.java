@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public final class Main {
     static final Option JSON = Option.flag("--json", "prints results as JSON");
     static final Option VERBOSE =
-            Option.flag("--verbose", "names the holder of a wait, and prints the drivers' warnings");
+            Option.flag("--verbose", "prints the drivers' warnings");
 
     private static final Option HELP = Option.flag("--help", "prints this help").or("-h");
     private static final Option VERSION = Option.flag("--version", "prints the version");
