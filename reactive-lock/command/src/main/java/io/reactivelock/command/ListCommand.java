@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /** Lists the locks that need attention first. It keeps only the rows to print, however many locks the store has. */
-final class ListCommand implements Command {
+final class ListCommand {
     private static final Option WAITING = Option.flag("--waiting", "lists only locks with a queue");
     private static final Option LONGER = Option.valued("--longer-than", "TIME", "lists only locks held this long");
     private static final Option LIMIT = Option.valued("--limit", "N", "the number of rows; default: 50");
@@ -33,29 +33,12 @@ final class ListCommand implements Command {
             .thenComparing(found -> found.lock().name())
             .thenComparing(FoundLock::isPermits);
 
-    @Override
-    public String name() {
-        return "ls";
-    }
+    static final Command COMMAND = new Command("ls", "[PREFIX]", "lists held locks: the longest queues first, then the oldest grants", List.of(WAITING, LONGER, LIMIT), ListCommand::run);
 
-    @Override
-    public String operands() {
-        return "[PREFIX]";
-    }
+    private ListCommand() {}
 
-    @Override
-    public String summary() {
-        return "lists held locks: the longest queues first, then the oldest grants";
-    }
-
-    @Override
-    public List<Option> options() {
-        return List.of(WAITING, LONGER, LIMIT);
-    }
-
-    @Override
-    public int run(Arguments arguments, Stores stores, Terminal terminal) {
-        String prefix = arguments.operands(0, 1, this).stream().findFirst().orElse("");
+    private static int run(Arguments arguments, Stores stores, Terminal terminal) {
+        String prefix = arguments.operands(0, 1, COMMAND).stream().findFirst().orElse("");
         int limit = arguments.number(LIMIT, 1, MAX_LIMIT).orElse(DEFAULT_LIMIT);
         Optional<Duration> least = arguments.duration(LONGER);
         LockOperations operations = LockOperations.create(stores.awaitBackend());

@@ -22,6 +22,8 @@ public final class Main {
     private static final Option VERSION = Option.flag("--version", "prints the version");
     private static final List<Option> GLOBAL =
             List.of(Stores.STORE, Stores.PREFIX, Stores.FENCE, JSON, VERBOSE, HELP, VERSION);
+    private static final List<Command> COMMANDS = List.of(RunCommand.COMMAND, ListCommand.COMMAND, ShowCommand.COMMAND, WatchCommand.COMMAND, RevokeCommand.COMMAND, ServeCommand.COMMAND, InitCommand.COMMAND);
+
     private static final String FORMATS = """
             A URL has the form SCHEME://[USER:PASSWORD@]HOST[:PORT][/DATABASE], such as
             redis://localhost or postgresql://app@localhost/shop. See docs/rlock.md for each store.
@@ -29,18 +31,6 @@ public final class Main {
             """;
 
     private Main() {}
-
-    private static List<Command> commands() {
-        List<Command> commands = new ArrayList<>();
-        commands.add(new RunCommand());
-        commands.add(new ListCommand());
-        commands.add(new ShowCommand());
-        commands.add(new WatchCommand());
-        commands.add(new RevokeCommand());
-        commands.add(new ServeCommand());
-        commands.add(new InitCommand());
-        return commands;
-    }
 
     public static void main(String[] args) {
         Signals.dieOfInterrupts();
@@ -84,7 +74,8 @@ public final class Main {
         others.remove(words.size() - rest.size());
         List<Option> known =
                 Stream.concat(command.options().stream(), GLOBAL.stream()).toList();
-        Arguments arguments = new Arguments(others, known, command.optionsComeFirst());
+        // The words after the first operand of "run" belong to its program.
+        Arguments arguments = new Arguments(others, known, command.equals(RunCommand.COMMAND));
         if (arguments.has(VERSION)) {
             return printVersion(terminal.out());
         }
@@ -103,17 +94,17 @@ public final class Main {
     }
 
     private static Command find(String name) {
-        List<String> names = commands().stream().map(Command::name).toList();
+        List<String> names = COMMANDS.stream().map(Command::name).toList();
         if (!names.contains(name)) {
             // The word is not quoted: it can be a URL with a password, whose option was forgotten.
             throw CommandFailure.usage("the command must be one of " + String.join(", ", names) + "; see rlock --help");
         }
-        return commands().get(names.indexOf(name));
+        return COMMANDS.get(names.indexOf(name));
     }
 
     private static int execute(Command command, Arguments arguments, Stores stores, Terminal terminal) {
         try {
-            return command.run(arguments, stores, terminal);
+            return command.action().run(arguments, stores, terminal);
         } catch (CommandFailure e) {
             throw e;
         } catch (IllegalArgumentException e) {
@@ -135,7 +126,7 @@ public final class Main {
 
     private static void printHelp(PrintStream out) {
         out.println("usage: rlock [options] COMMAND [options] [operands]\n");
-        for (Command command : commands()) {
+        for (Command command : COMMANDS) {
             out.println("  " + command.name() + " ".repeat(8 - command.name().length()) + command.summary());
         }
         out.println();

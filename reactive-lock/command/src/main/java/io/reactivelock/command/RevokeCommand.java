@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.Scanner;
 
 /** Shows the holder of a lock, asks, and revokes that grant and no later one. */
-final class RevokeCommand implements Command {
+final class RevokeCommand {
     private static final Option REASON = Option.valued("--reason", "TEXT", "the reason, for other operators; required");
     private static final Option YES =
             Option.flag("--yes", "revokes without asking").or("-y");
@@ -34,32 +34,15 @@ final class RevokeCommand implements Command {
     private static final String FINISHED =
             "The holder has finished, and only keeps the lock. The lock is freed at once, so its job can run again.";
 
-    @Override
-    public String name() {
-        return "revoke";
-    }
+    static final Command COMMAND = new Command("revoke", "NAME", "fences the holder off, and frees its lock", List.of(REASON, YES, FROM, RESOURCE, NOW), RevokeCommand::run);
 
-    @Override
-    public String operands() {
-        return "NAME";
-    }
-
-    @Override
-    public String summary() {
-        return "fences the holder off, and frees its lock";
-    }
-
-    @Override
-    public List<Option> options() {
-        return List.of(REASON, YES, FROM, RESOURCE, NOW);
-    }
+    private RevokeCommand() {}
 
     /** One grant, and the entry that it belongs to. */
     private record Target(FoundLock found, ListedHold hold) {}
 
-    @Override
-    public int run(Arguments arguments, Stores stores, Terminal terminal) {
-        String name = arguments.operands(1, 1, this).get(0);
+    private static int run(Arguments arguments, Stores stores, Terminal terminal) {
+        String name = arguments.operands(1, 1, COMMAND).get(0);
         String reason = arguments
                 .text(REASON)
                 .orElseThrow(() -> CommandFailure.usage("a revocation needs a reason; add --reason TEXT"));

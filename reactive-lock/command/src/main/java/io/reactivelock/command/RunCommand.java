@@ -17,37 +17,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Runs a program under a lock. */
-final class RunCommand implements Command {
+final class RunCommand {
     private static final Duration CLOSE_TIME = Duration.ofSeconds(2);
 
-    @Override
-    public String name() {
-        return "run";
-    }
+    static final Command COMMAND = new Command("run", "NAME PROGRAM [ARGUMENT...]", "runs a program under a lock, and ends it before the lock can be lost", RunOptions.ALL, RunCommand::run);
 
-    @Override
-    public String operands() {
-        return "NAME PROGRAM [ARGUMENT...]";
-    }
+    private RunCommand() {}
 
-    @Override
-    public String summary() {
-        return "runs a program under a lock, and ends it before the lock can be lost";
-    }
-
-    @Override
-    public List<Option> options() {
-        return RunOptions.ALL;
-    }
-
-    @Override
-    public boolean optionsComeFirst() {
-        return true;
-    }
-
-    @Override
-    public int run(Arguments arguments, Stores stores, Terminal terminal) {
-        RunOptions options = RunOptions.parse(arguments, arguments.operands(2, Integer.MAX_VALUE, this));
+    private static int run(Arguments arguments, Stores stores, Terminal terminal) {
+        RunOptions options = RunOptions.parse(arguments, arguments.operands(2, Integer.MAX_VALUE, COMMAND));
         if (!Posix.hasShell()) {
             throw new CommandFailure(ExitCode.INTERNAL, "rlock run needs " + Posix.SHELL + "; on Windows, use WSL");
         }

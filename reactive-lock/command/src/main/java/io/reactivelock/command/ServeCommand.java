@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Serves the web page until a signal ends the process. */
-final class ServeCommand implements Command {
+final class ServeCommand {
     private static final String DEFAULT_ADDRESS = "127.0.0.1:8410";
     private static final Option LISTEN =
             Option.valued("--listen", "HOST:PORT", "the address; port 0 takes a free one; default: " + DEFAULT_ADDRESS);
@@ -23,29 +23,12 @@ final class ServeCommand implements Command {
             Option.valued("--allow-host", "NAME", "a name under which a proxy serves the page, repeatable");
     private static final Pattern HOST_AND_PORT = Pattern.compile("(\\[[0-9a-fA-F:.]+]|[^:\\[\\]]+):([0-9]{1,5})");
 
-    @Override
-    public String name() {
-        return "serve";
-    }
+    static final Command COMMAND = new Command("serve", "", "serves a web page with all locks, and prints its address", List.of(LISTEN, ALLOW_REVOKE, ALLOW_HOST), ServeCommand::run);
 
-    @Override
-    public String operands() {
-        return "";
-    }
+    private ServeCommand() {}
 
-    @Override
-    public String summary() {
-        return "serves a web page with all locks, and prints its address";
-    }
-
-    @Override
-    public List<Option> options() {
-        return List.of(LISTEN, ALLOW_REVOKE, ALLOW_HOST);
-    }
-
-    @Override
-    public int run(Arguments arguments, Stores stores, Terminal terminal) {
-        arguments.operands(0, 0, this);
+    private static int run(Arguments arguments, Stores stores, Terminal terminal) {
+        arguments.operands(0, 0, COMMAND);
         InetSocketAddress address = address(arguments.text(LISTEN).orElse(DEFAULT_ADDRESS));
         LockPage page = LockPage.create(stores.operations(), stores.address().toString());
         List<String> hosts = arguments.all(ALLOW_HOST);

@@ -16,30 +16,13 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** Shows the holders, the waiters and the fence of one name, and the last run if it is a job. */
-final class ShowCommand implements Command {
-    @Override
-    public String name() {
-        return "show";
-    }
+final class ShowCommand {
+    static final Command COMMAND = new Command("show", "NAME", "shows the holder, lease, token, fence, waiters and last run of a lock", List.of(), ShowCommand::run);
 
-    @Override
-    public String operands() {
-        return "NAME";
-    }
+    private ShowCommand() {}
 
-    @Override
-    public String summary() {
-        return "shows the holder, lease, token, fence, waiters and last run of a lock";
-    }
-
-    @Override
-    public List<Option> options() {
-        return List.of();
-    }
-
-    @Override
-    public int run(Arguments arguments, Stores stores, Terminal terminal) {
-        String name = arguments.operands(1, 1, this).get(0);
+    private static int run(Arguments arguments, Stores stores, Terminal terminal) {
+        String name = arguments.operands(1, 1, COMMAND).get(0);
         LockOperations operations = stores.operations();
         LockText text = new LockText(operations);
         boolean held = false;

@@ -14,7 +14,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Prints a line for each change between two looks at the store. A lock that lives between two looks is not seen. */
-final class WatchCommand implements Command {
+final class WatchCommand {
     private static final Option EXACT = Option.flag("--exact", "watches one full name, which needs no list");
     private static final Option INTERVAL = Option.valued("--interval", "TIME", "the pause between looks; default: 1s");
     private static final int MAX_LOCKS = 10_000;
@@ -22,31 +22,14 @@ final class WatchCommand implements Command {
     /** The pause is at least this multiple of a look, so that watching a large store takes little of its time. */
     private static final int PAUSE_FACTOR = 10;
 
-    @Override
-    public String name() {
-        return "watch";
-    }
+    static final Command COMMAND = new Command("watch", "[PREFIX]", "prints a line when a lock is taken, changes hands, gets waiters or becomes free", List.of(EXACT, INTERVAL), WatchCommand::run);
 
-    @Override
-    public String operands() {
-        return "[PREFIX]";
-    }
+    private WatchCommand() {}
 
-    @Override
-    public String summary() {
-        return "prints a line when a lock is taken, changes hands, gets waiters or becomes free";
-    }
-
-    @Override
-    public List<Option> options() {
-        return List.of(EXACT, INTERVAL);
-    }
-
-    @Override
-    public int run(Arguments arguments, Stores stores, Terminal terminal) {
+    private static int run(Arguments arguments, Stores stores, Terminal terminal) {
         boolean exact = arguments.has(EXACT);
         String prefix =
-                arguments.operands(exact ? 1 : 0, 1, this).stream().findFirst().orElse("");
+                arguments.operands(exact ? 1 : 0, 1, COMMAND).stream().findFirst().orElse("");
         Duration interval = arguments.duration(INTERVAL).orElse(Duration.ofSeconds(1));
         LockOperations operations = LockOperations.create(stores.awaitBackend());
         Flux<FoundLock> look = exact ? FoundLock.named(operations, prefix) : FoundLock.startingWith(operations, prefix);

@@ -157,7 +157,7 @@ class FuzzTest {
                         .toList(),
                 words -> {
                     Arguments arguments = new Arguments(words, RunOptions.ALL, true);
-                    RunOptions.parse(arguments, arguments.operands(2, Integer.MAX_VALUE, new RunCommand()));
+                    RunOptions.parse(arguments, arguments.operands(2, Integer.MAX_VALUE, RunCommand.COMMAND));
                 });
     }
 
