@@ -155,18 +155,12 @@ public interface MutinyLockClient {
      * Runs the work like {@link #withLockMany}, but tries only once, like {@link LockClient#tryWithLockMany}. If the
      * lock is already held, the function is not called.
      *
-     * <p>The default fails with {@link UnsupportedOperationException}. The clients from {@code create} override it.
-     *
      * @param request the lock to acquire
      * @param work the work to run while the lock is held
      * @param <T> type of the items
      * @return the work's items, or no items if the lock is already held
      */
-    default <T> Multi<T> tryWithLockMany(LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work) {
-        return Multi.createFrom()
-                .failure(() -> new UnsupportedOperationException(
-                        getClass().getName() + " does not implement tryWithLockMany"));
-    }
+    <T> Multi<T> tryWithLockMany(LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work);
 
     /**
      * Opens the backend's connections before the first acquire, like {@link LockClient#connect}. The call is optional,
