@@ -266,8 +266,7 @@ class LockObservationsTest {
         StepVerifier.create(locks.tryAcquire(REQUEST)).verifyComplete();
 
         assertThat(outcome(only(ACQUIRE))).isEqualTo("busy");
-        assertThat(value(only(ACQUIRE), "lock.token"))
-                .isEqualTo("none");
+        assertThat(value(only(ACQUIRE), "lock.token")).isEqualTo("none");
         assertThat(all(HOLD)).isEmpty();
         assertStopped(ACQUIRE);
     }
@@ -479,7 +478,7 @@ class LockObservationsTest {
                 .expectNext("done")
                 .verifyComplete();
 
-        assertThat(all("my.lock").stream().map(context -> value(context, () -> "phase")))
+        assertThat(all("my.lock").stream().map(context -> value(context, "phase")))
                 .containsExactly("ACQUIRE", "HOLD");
         assertThat(outcome(all("my.lock").get(1))).isEqualTo("released");
     }
