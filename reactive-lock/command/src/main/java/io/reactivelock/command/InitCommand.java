@@ -6,7 +6,12 @@ import java.util.List;
 
 /** Creates the tables of a database. No other command does, so that a job's user needs no right to change a schema. */
 final class InitCommand {
-    static final Command COMMAND = new Command("init", "", "creates or upgrades the tables in an SQL database, and checks that the store replies", List.of(), InitCommand::run);
+    static final Command COMMAND = new Command(
+            "init",
+            "",
+            "creates or upgrades the tables in an SQL database, and checks that the store replies",
+            List.of(),
+            InitCommand::run);
 
     private InitCommand() {}
 

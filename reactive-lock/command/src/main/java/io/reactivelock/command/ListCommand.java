@@ -33,7 +33,12 @@ final class ListCommand {
             .thenComparing(found -> found.lock().name())
             .thenComparing(FoundLock::isPermits);
 
-    static final Command COMMAND = new Command("ls", "[PREFIX]", "lists held locks: the longest queues first, then the oldest grants", List.of(WAITING, LONGER, LIMIT), ListCommand::run);
+    static final Command COMMAND = new Command(
+            "ls",
+            "[PREFIX]",
+            "lists held locks: the longest queues first, then the oldest grants",
+            List.of(WAITING, LONGER, LIMIT),
+            ListCommand::run);
 
     private ListCommand() {}
 

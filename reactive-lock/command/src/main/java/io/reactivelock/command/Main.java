@@ -15,14 +15,20 @@ import java.util.stream.Stream;
 /** The entry point of {@code rlock}: finds the command, runs it, and turns its failure into an exit code. */
 public final class Main {
     static final Option JSON = Option.flag("--json", "prints results as JSON");
-    static final Option VERBOSE =
-            Option.flag("--verbose", "prints the drivers' warnings");
+    static final Option VERBOSE = Option.flag("--verbose", "prints the drivers' warnings");
 
     private static final Option HELP = Option.flag("--help", "prints this help").or("-h");
     private static final Option VERSION = Option.flag("--version", "prints the version");
     private static final List<Option> GLOBAL =
             List.of(Stores.STORE, Stores.PREFIX, Stores.FENCE, JSON, VERBOSE, HELP, VERSION);
-    private static final List<Command> COMMANDS = List.of(RunCommand.COMMAND, ListCommand.COMMAND, ShowCommand.COMMAND, WatchCommand.COMMAND, RevokeCommand.COMMAND, ServeCommand.COMMAND, InitCommand.COMMAND);
+    private static final List<Command> COMMANDS = List.of(
+            RunCommand.COMMAND,
+            ListCommand.COMMAND,
+            ShowCommand.COMMAND,
+            WatchCommand.COMMAND,
+            RevokeCommand.COMMAND,
+            ServeCommand.COMMAND,
+            InitCommand.COMMAND);
 
     private static final String FORMATS = """
             A URL has the form SCHEME://[USER:PASSWORD@]HOST[:PORT][/DATABASE], such as

@@ -34,7 +34,12 @@ final class RevokeCommand {
     private static final String FINISHED =
             "The holder has finished, and only keeps the lock. The lock is freed at once, so its job can run again.";
 
-    static final Command COMMAND = new Command("revoke", "NAME", "fences the holder off, and frees its lock", List.of(REASON, YES, FROM, RESOURCE, NOW), RevokeCommand::run);
+    static final Command COMMAND = new Command(
+            "revoke",
+            "NAME",
+            "fences the holder off, and frees its lock",
+            List.of(REASON, YES, FROM, RESOURCE, NOW),
+            RevokeCommand::run);
 
     private RevokeCommand() {}
 

@@ -20,7 +20,12 @@ import java.util.stream.Stream;
 final class RunCommand {
     private static final Duration CLOSE_TIME = Duration.ofSeconds(2);
 
-    static final Command COMMAND = new Command("run", "NAME PROGRAM [ARGUMENT...]", "runs a program under a lock, and ends it before the lock can be lost", RunOptions.ALL, RunCommand::run);
+    static final Command COMMAND = new Command(
+            "run",
+            "NAME PROGRAM [ARGUMENT...]",
+            "runs a program under a lock, and ends it before the lock can be lost",
+            RunOptions.ALL,
+            RunCommand::run);
 
     private RunCommand() {}
 

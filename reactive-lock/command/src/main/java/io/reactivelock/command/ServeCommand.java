@@ -23,7 +23,12 @@ final class ServeCommand {
             Option.valued("--allow-host", "NAME", "a name under which a proxy serves the page, repeatable");
     private static final Pattern HOST_AND_PORT = Pattern.compile("(\\[[0-9a-fA-F:.]+]|[^:\\[\\]]+):([0-9]{1,5})");
 
-    static final Command COMMAND = new Command("serve", "", "serves a web page with all locks, and prints its address", List.of(LISTEN, ALLOW_REVOKE, ALLOW_HOST), ServeCommand::run);
+    static final Command COMMAND = new Command(
+            "serve",
+            "",
+            "serves a web page with all locks, and prints its address",
+            List.of(LISTEN, ALLOW_REVOKE, ALLOW_HOST),
+            ServeCommand::run);
 
     private ServeCommand() {}
 

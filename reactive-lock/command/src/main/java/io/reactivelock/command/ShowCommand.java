@@ -17,7 +17,12 @@ import reactor.core.publisher.Mono;
 
 /** Shows the holders, the waiters and the fence of one name, and the last run if it is a job. */
 final class ShowCommand {
-    static final Command COMMAND = new Command("show", "NAME", "shows the holder, lease, token, fence, waiters and last run of a lock", List.of(), ShowCommand::run);
+    static final Command COMMAND = new Command(
+            "show",
+            "NAME",
+            "shows the holder, lease, token, fence, waiters and last run of a lock",
+            List.of(),
+            ShowCommand::run);
 
     private ShowCommand() {}
 

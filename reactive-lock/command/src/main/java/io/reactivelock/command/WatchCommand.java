@@ -22,14 +22,20 @@ final class WatchCommand {
     /** The pause is at least this multiple of a look, so that watching a large store takes little of its time. */
     private static final int PAUSE_FACTOR = 10;
 
-    static final Command COMMAND = new Command("watch", "[PREFIX]", "prints a line when a lock is taken, changes hands, gets waiters or becomes free", List.of(EXACT, INTERVAL), WatchCommand::run);
+    static final Command COMMAND = new Command(
+            "watch",
+            "[PREFIX]",
+            "prints a line when a lock is taken, changes hands, gets waiters or becomes free",
+            List.of(EXACT, INTERVAL),
+            WatchCommand::run);
 
     private WatchCommand() {}
 
     private static int run(Arguments arguments, Stores stores, Terminal terminal) {
         boolean exact = arguments.has(EXACT);
-        String prefix =
-                arguments.operands(exact ? 1 : 0, 1, COMMAND).stream().findFirst().orElse("");
+        String prefix = arguments.operands(exact ? 1 : 0, 1, COMMAND).stream()
+                .findFirst()
+                .orElse("");
         Duration interval = arguments.duration(INTERVAL).orElse(Duration.ofSeconds(1));
         LockOperations operations = LockOperations.create(stores.awaitBackend());
         Flux<FoundLock> look = exact ? FoundLock.named(operations, prefix) : FoundLock.startingWith(operations, prefix);

@@ -39,8 +39,8 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
 
     private FencingGuardMetrics(MeterRegistry registry) {
         meters = new Meters(Objects.requireNonNull(registry, "registry"));
-        failures = Meters.each(
-                FencingGuardException.Kind.class, kind -> meters.counter(LockMeter.GUARD_FAILURES, kind));
+        failures =
+                Meters.each(FencingGuardException.Kind.class, kind -> meters.counter(LockMeter.GUARD_FAILURES, kind));
     }
 
     /**
@@ -90,8 +90,7 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
         Map<RequestOutcome, Counter> counters = requests.computeIfAbsent(
                 consumer,
                 unseen -> Meters.each(
-                        RequestOutcome.class,
-                        each -> meters.counter(LockMeter.GUARD_REQUESTS, unseen, each)));
+                        RequestOutcome.class, each -> meters.counter(LockMeter.GUARD_REQUESTS, unseen, each)));
         Objects.requireNonNull(counters.get(outcome)).increment();
     }
 }

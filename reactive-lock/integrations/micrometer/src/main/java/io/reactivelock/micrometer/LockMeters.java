@@ -32,8 +32,7 @@ final class LockMeters {
         released = meters.timer(LockMeter.HOLD, lock, "released");
         lost = meters.timer(LockMeter.HOLD, lock, "lost");
         dropped = meters.timer(LockMeter.HOLD, lock, "dropped");
-        losses = Meters.each(
-                LeaseLoss.Reason.class, reason -> meters.counter(LockMeter.LOST, lock, reason));
+        losses = Meters.each(LeaseLoss.Reason.class, reason -> meters.counter(LockMeter.LOST, lock, reason));
         localHandOffs = meters.counter(LockMeter.HANDOFFS, lock, "local");
         backendHandOffs = meters.counter(LockMeter.HANDOFFS, lock, "backend");
         meters.gauge(LockMeter.HELD, () -> atLeastZero(held), lock);

@@ -34,11 +34,7 @@ final class LocksPage {
     private final boolean mayRevoke;
 
     /** @param page null if the backend cannot list its locks */
-    LocksPage(
-            @Nullable LockPage page,
-            LocksEndpoint endpoint,
-            LocksEndpointProperties properties,
-            boolean mayRevoke) {
+    LocksPage(@Nullable LockPage page, LocksEndpoint endpoint, LocksEndpointProperties properties, boolean mayRevoke) {
         this.page = page;
         this.endpoint = endpoint;
         this.properties = properties;
