@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.internal.liveness;
 
-import io.reactivelock.fencing.internal.session.CountedRequest;
 import io.reactivelock.fencing.internal.session.PendingCalls;
 import io.reactivelock.fencing.internal.session.PhysicalConnection;
 import io.reactivelock.shared.internal.Texts;
@@ -14,13 +13,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
@@ -109,13 +109,12 @@ public final class DeadConnectionDetector {
 
     /** Cancels a request for a connection at the silence limit, and fails. */
     public <T> Mono<T> limit(Mono<T> borrow) {
-        return new Mono<>() {
-            @Override
-            public void subscribe(CoreSubscriber<? super T> actual) {
-                CountedRequest<T> request = new CountedRequest<>(actual);
-                request.start(borrow, forConnection(request::giveUp));
-            }
-        };
+        return Mono.defer(() -> {
+            Sinks.Empty<T> givenUp = Sinks.empty();
+            PendingCalls wait = forConnection(
+                    () -> givenUp.tryEmitError(new TimeoutException("no connection within the silenceLimit")));
+            return Mono.firstWithSignal(wait.during(borrow), givenUp.asMono());
+        });
     }
 
     private void add(PendingCalls pendingCalls) {

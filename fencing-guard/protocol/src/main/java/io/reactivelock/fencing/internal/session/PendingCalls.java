@@ -8,7 +8,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -101,14 +100,17 @@ public final class PendingCalls {
         }
     }
 
-    /** Counts a request from each subscription to its first signal or its cancellation. */
+    /**
+     * Counts a request from each subscription to its first signal or its cancellation. The count ends before the signal
+     * is passed on, because slow downstream work would otherwise look like a silent server.
+     */
     public <T> Mono<T> during(Mono<T> request) {
-        return new Mono<>() {
-            @Override
-            public void subscribe(CoreSubscriber<? super T> actual) {
-                new CountedRequest<T>(actual).start(request, PendingCalls.this);
-            }
-        };
+        return Mono.using(this::beginRequest, _ -> request, this::end);
+    }
+
+    private Call beginRequest() {
+        begin(FOR_SERVER);
+        return FOR_SERVER;
     }
 
     public synchronized boolean isEmpty() {
