@@ -82,8 +82,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
 
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
-            MonitoredSession<?> session = transaction.monitored();
-            return started(session, dialect.open(transaction, description, level, key, maxWait, insert(session)));
+            return started(transaction.monitored(), dialect.open(transaction, level, key, maxWait));
         }
 
         /** Inserts the ID, or emits false if it is stored. It waits up to {@code maxWait} for a running attempt. */
