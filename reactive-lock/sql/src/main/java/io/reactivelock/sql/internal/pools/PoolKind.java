@@ -3,10 +3,8 @@ package io.reactivelock.sql.internal.pools;
 import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.SQLFeatureNotSupportedException;
 import java.util.List;
 import java.util.Optional;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,24 +36,11 @@ interface PoolKind {
      *
      * @return empty if this adapter cannot reproduce these settings
      */
-    default Optional<Connection> connectFresh(Object pool) throws SQLException, ReflectiveOperationException {
-        return Optional.empty();
-    }
+    Optional<Connection> connectFresh(Object pool) throws SQLException, ReflectiveOperationException;
 
     /** Returns whether the application has given the pool code that can change a connection at its checkout. */
     default boolean preparesCheckouts(Object pool) throws ReflectiveOperationException {
         return false;
-    }
-
-    /** Returns whether {@code source} is exactly this library's pool, and {@link #imitate} works. It does not block. */
-    default boolean canImitate(DataSource source) {
-        return false;
-    }
-
-    /** Like {@link #connectFresh}, with all the pool's settings, so that the connection can serve the application. */
-    default Connection imitate(DataSource source) throws SQLException {
-        throw new SQLFeatureNotSupportedException(
-                "cannot reproduce the settings of " + source.getClass().getName());
     }
 
     /**
@@ -69,31 +54,9 @@ interface PoolKind {
     Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical)
             throws SQLException, ReflectiveOperationException;
 
-    /**
-     * Returns a source of unpooled connections for the lock backend's normal calls, if this adapter can reproduce the
-     * pool's catalog, schema and init SQL, which {@link #connect} need not apply.
-     */
-    default Optional<UnpooledSource> unpooledSource(DataSource source) throws SQLException {
-        return Optional.empty();
-    }
-
-    /** Returns the pool's JDBC URL, for a pool that has no {@link #unpooledSource} to tell it. */
+    /** Returns the pool's JDBC URL, for a pool that has no {@link UnpooledSource} to tell it. */
     default Optional<String> url(Object pool) throws ReflectiveOperationException {
         return Optional.empty();
-    }
-
-    /**
-     * Returns whether {@code source} is exactly this library's pool, and may hand out a connection inside the
-     * transaction of its schema setting, init SQL or test query. On PostgreSQL, {@link PoolSetUp} then commits that
-     * transaction unless it has written data. This method does not block.
-     */
-    default boolean leavesSetUpOpen(DataSource source) {
-        return false;
-    }
-
-    /** Returns whether the pool's settings leave a set-up statement uncommitted. It is used only for a warning. */
-    default boolean hasUncommittedSetUp(Object pool) {
-        return false;
     }
 
     /** The part of an eviction that runs after the physical connection is closed. */

@@ -72,7 +72,7 @@ public final class PoolSetUp {
      * @return the same connection
      */
     public static Connection commit(DataSource source, Connection connection) throws SQLException {
-        if (!KnownPools.leavesSetUpOpen(source)) {
+        if (!HikariKind.leavesSetUpOpen(source)) {
             return connection;
         }
         try {
@@ -154,7 +154,7 @@ public final class PoolSetUp {
      * the database is PostgreSQL.
      */
     public static void warnIfWrapped(DataSource source) {
-        if (KnownPools.wrapsOpenSetUp(source)) {
+        if (HikariKind.wrapsOpenSetUp(source)) {
             Warnings.logOnce("The pool behind " + source.getClass().getName() + " leaves its own statements"
                     + " uncommitted, so a rollback can undo its settings, and locked work can be refused. "
                     + ADVICE);
