@@ -4,8 +4,10 @@ import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,17 +19,10 @@ final class LeaseList {
     /** The entries by lock name, innermost last. Nested calls and permits give a name several entries. */
     private final Map<String, List<Entry>> byName = new HashMap<>();
 
-    private @Nullable Entry oldest;
-    private @Nullable Entry newest;
+    private final SequencedSet<Entry> inOrder = new LinkedHashSet<>();
 
     private static final class Entry extends WeakReference<BoundLease> {
         final String name;
-
-        @Nullable
-        Entry older;
-
-        @Nullable
-        Entry newer;
 
         Entry(BoundLease lease) {
             super(lease);
@@ -37,13 +32,7 @@ final class LeaseList {
 
     void add(BoundLease lease) {
         Entry entry = new Entry(lease);
-        entry.older = newest;
-        if (newest == null) {
-            oldest = entry;
-        } else {
-            newest.newer = entry;
-        }
-        newest = entry;
+        inOrder.add(entry);
         byName.computeIfAbsent(entry.name, name -> new ArrayList<>(1)).add(entry);
     }
 
@@ -61,7 +50,8 @@ final class LeaseList {
     /** Returns the innermost lease, or null if the thread has none. */
     @Nullable
     BoundLease innermost() {
-        for (Entry entry = newest; entry != null; entry = newest) {
+        while (!inOrder.isEmpty()) {
+            Entry entry = inOrder.getLast();
             BoundLease lease = entry.get();
             if (lease != null) {
                 return lease;
@@ -81,7 +71,7 @@ final class LeaseList {
     /** Returns a new list, innermost last. Avoids streams, because every call on a fenced connection gets here. */
     List<BoundLease> toList() {
         List<BoundLease> alive = new ArrayList<>(byName.size());
-        for (Entry entry = oldest; entry != null; entry = entry.newer) {
+        for (Entry entry : inOrder.toArray(new Entry[0])) {
             BoundLease lease = entry.get();
             if (lease == null) {
                 unlink(entry);
@@ -103,18 +93,8 @@ final class LeaseList {
         return null;
     }
 
-    /** Removes an entry but keeps its own links, so that an iteration can continue from it. */
     private void unlink(Entry entry) {
-        if (entry.older == null) {
-            oldest = entry.newer;
-        } else {
-            entry.older.newer = entry.newer;
-        }
-        if (entry.newer == null) {
-            newest = entry.older;
-        } else {
-            entry.newer.older = entry.older;
-        }
+        inOrder.remove(entry);
         byName.computeIfPresent(entry.name, (name, entries) -> {
             entries.remove(entries.lastIndexOf(entry));
             return entries.isEmpty() ? null : entries;
