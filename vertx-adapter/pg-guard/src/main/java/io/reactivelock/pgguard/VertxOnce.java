@@ -144,18 +144,6 @@ public final class VertxOnce {
     }
 
     /**
-     * Runs the work in the same kind of transaction as {@link #run}, for a message or request without an id. Each call
-     * runs the work, so a retry after an unknown outcome can repeat its effect.
-     *
-     * @param work runs statements on the connection
-     * @param <T> type of the value
-     * @return the work's value after the commit
-     */
-    public <T> Future<T> runWithoutId(Function<? super SqlConnection, ? extends Future<T>> work) {
-        return underLocks(once.runWithoutId(Futures.work(work)));
-    }
-
-    /**
      * Deletes the old operation ids of all consumers, 1,000 per transaction. Call it periodically, with an age that no
      * retry can reach. Concurrent calls share the work.
      *

@@ -207,18 +207,6 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
     }
 
     @Test
-    void rollsBackFailedWorkWithoutAnId() { // T6
-        RuntimeException declined = new IllegalStateException("declined");
-
-        assertThatThrownBy(() -> VertxOnce.create(only, resource, future.options())
-                        .runWithoutId(tx -> write(tx).compose(done -> Future.failedFuture(declined)))
-                        .await())
-                .isSameAs(declined);
-
-        assertThat(written()).isZero();
-    }
-
-    @Test
     void rejectsAWrongNumberOfParametersAtCallTime() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() ->

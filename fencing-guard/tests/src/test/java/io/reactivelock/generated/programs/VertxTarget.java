@@ -50,8 +50,7 @@ final class VertxTarget implements Target {
                 "VertxOnce.run", of(once::run),
                 "VertxOnce.remember",
                         of((name, work) ->
-                                once.remember(name, tx -> work.apply(tx).map("result"))),
-                "VertxOnce.runWithoutId", of((name, work) -> once.runWithoutId(work)));
+                                once.remember(name, tx -> work.apply(tx).map("result"))));
     }
 
     @Override

@@ -125,12 +125,6 @@ public final class SqlOnce<C> {
                         : Mono.justOrEmpty(start.result()));
     }
 
-    /** Runs the work in the same kind of transaction, without an id. */
-    public <T> Mono<T> runWithoutId(Function<? super C, ? extends Publisher<? extends T>> work) {
-        return leases.run(
-                runner.dialect().unfenced(WITHOUT_ID, Isolation.READ_COMMITTED),
-                transaction -> runWork(transaction, work));
-    }
 
     /**
      * Like {@link #remember}, for a request handler that knows nothing of this transaction. The transaction has the
