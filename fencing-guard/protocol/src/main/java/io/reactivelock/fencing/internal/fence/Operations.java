@@ -19,9 +19,6 @@ public interface Operations {
      */
     Function<String, Operation> of(String consumer, Duration maxWait);
 
-    /** Returns the default limit for the length of a stored result, in characters. */
-    int defaultMaxResult();
-
     /** Deletes up to {@code limit} old ids of a consumer, or of all consumers for null, and emits their number. */
     Mono<Long> forget(@Nullable String consumer, Duration age, int limit);
 

@@ -7,7 +7,6 @@ import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.Isolation;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
-import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.fencing.internal.fence.OperationLimits;
 import io.reactivelock.fencing.internal.fence.Operations;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
@@ -155,11 +154,6 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
             String hex = (String) reply.value(0);
             return hex == null ? null : new String(HexFormat.of().parseHex(hex), UTF_8);
         }
-    }
-
-    @Override
-    public int defaultMaxResult() {
-        return FenceLimits.MAX_RESULT;
     }
 
     /** Deletes up to {@code most} old IDs of a consumer, or of all consumers for null, and emits their number. */

@@ -5,6 +5,7 @@ import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.Isolation;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.dialects.Dialects;
+import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.fencing.internal.fence.OperationLimits;
 import io.reactivelock.fencing.internal.fence.Operations;
@@ -54,7 +55,7 @@ public final class SqlOnce<C> {
         this.consumer = consumer;
         this.translatesConnectionLoss = translatesConnectionLoss;
         this.ids = operations.of(consumer, runner.options().lockTimeout());
-        this.maxResult = operations.defaultMaxResult();
+        this.maxResult = FenceLimits.MAX_RESULT;
         var _ = ids.apply("any"); // validates the consumer name
     }
 
@@ -124,7 +125,6 @@ public final class SqlOnce<C> {
                                 .flatMap(result -> store(runner.join(connection, id.description()), id, result))
                         : Mono.justOrEmpty(start.result()));
     }
-
 
     /**
      * Like {@link #remember}, for a request handler that knows nothing of this transaction. The transaction has the

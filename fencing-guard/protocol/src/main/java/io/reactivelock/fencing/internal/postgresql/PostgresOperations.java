@@ -4,7 +4,6 @@ import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.Isolation;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
-import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.fencing.internal.fence.OperationLimits;
 import io.reactivelock.fencing.internal.fence.Operations;
 import io.reactivelock.fencing.internal.session.FenceCall;
@@ -100,11 +99,6 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
                     .filter(reply -> !reply.rows().isEmpty())
                     .map(Reply::text);
         }
-    }
-
-    @Override
-    public int defaultMaxResult() {
-        return FenceLimits.MAX_RESULT;
     }
 
     /** Deletes up to {@code most} old operations, and emits their number. A null consumer means all consumers. */
