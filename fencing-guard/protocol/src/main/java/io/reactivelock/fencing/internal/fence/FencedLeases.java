@@ -261,7 +261,7 @@ public final class FencedLeases<C> {
         return Mono.deferContextual(context -> runner.run(checking(plan, context), body));
     }
 
-    /** Runs a user's work in a transaction without a token, at READ COMMITTED. */
+    /** Runs a user's work in a transaction without a token, at READ COMMITTED. Without a lease, it needs no schema. */
     public <T> Mono<T> inTransaction(String description, Function<? super C, ? extends Publisher<? extends T>> work) {
         return inLockingTransaction(description, hasLockTimeout -> work);
     }

@@ -81,7 +81,8 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
 
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
-            return started(transaction.monitored(), dialect.open(transaction, level, key, maxWait));
+            MonitoredSession<?> session = transaction.monitored();
+            return started(session, dialect.open(transaction, description, level, key, maxWait, insert(session)));
         }
 
         /** Inserts the ID, or emits false if it is stored. It waits up to {@code maxWait} for a running attempt. */
