@@ -14,6 +14,8 @@
  *   <li>{@code ResultPreserver} keeps the result intact if the guard has to commit right after the statement.
  * </ol>
  *
+ * <p>The tables in {@code PostgresTransactionFence} and {@code MySqlTransactionFence} say when a commit is checked.
+ *
  * <p>The guard's own SQL goes through {@code JdbcSession}, whose {@code StatementQueue} runs it in order. For
  * {@code JdbcFencingGuard.write}, {@code JdbcPool} borrows the connection, and the callback gets a
  * {@code WorkConnection}.

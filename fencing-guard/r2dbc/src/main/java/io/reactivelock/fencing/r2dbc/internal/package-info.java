@@ -19,7 +19,8 @@
  *   <li>{@code FencedR2dbcConnection} orders the requests in a {@code RequestQueue}, and closes the connection.
  *   <li>{@code TransactionController} tracks the commit mode, and begins and ends each {@code ApplicationTransaction}.
  *       That class of the protocol commits the due advances and checks the leases at a transaction's start. It checks
- *       them again at the commit, unless the first check is known to last.
+ *       them again at the commit, unless the first check is known to last. The tables in
+ *       {@code PostgresTransactionFence} and {@code MySqlTransactionFence} list the states.
  *   <li>A statement in a transaction then goes to the driver as a {@code TrackedRequest}.
  *   <li>A write in auto-commit becomes a {@code BufferedRequest}. {@code FencedExecution} runs it in a transaction of
  *       its own, and {@code ReplayedResult} presents its results after the commit. {@code SplitBatch} does this for
