@@ -1,9 +1,7 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.LeaseLoss;
-import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
@@ -21,7 +19,7 @@ final class LossSignal extends Mono<LeaseLoss> {
 
     @Override
     public void subscribe(CoreSubscriber<? super LeaseLoss> actual) {
-        Listener listener = new Listener(this, actual);
+        Listener listener = new Listener(actual);
         actual.onSubscribe(listener);
         if (!add(listener)) {
             listener.end(loss());
@@ -39,7 +37,7 @@ final class LossSignal extends Mono<LeaseLoss> {
         if (listeners == null) {
             listeners = new LinkedDeque<>();
         }
-        if (!listener.isOver()) {
+        if (!listener.isCancelled()) {
             listener.node = listeners.add(listener);
         }
         return true;
@@ -48,6 +46,7 @@ final class LossSignal extends Mono<LeaseLoss> {
     private synchronized void remove(Listener listener) {
         if (listeners != null && listener.node != null) {
             listeners.remove(listener.node);
+            listener.node = null;
         }
     }
 
@@ -74,73 +73,32 @@ final class LossSignal extends Mono<LeaseLoss> {
         }
     }
 
-    private static final class Listener implements Subscription {
-        private static final int IDLE = 0;
-        private static final int REQUESTED = 1;
-        /** The loss has arrived, but the subscriber has not requested it. */
-        private static final int LOST = 2;
-
-        private static final int OVER = 3;
-        private static final AtomicIntegerFieldUpdater<Listener> STATE =
-                AtomicIntegerFieldUpdater.newUpdater(Listener.class, "state");
-
-        private final LossSignal signal;
-        private final CoreSubscriber<? super LeaseLoss> actual;
-        private volatile int state = IDLE;
-        private volatile @Nullable LeaseLoss loss;
+    /** Keeps a loss until its subscriber has requested it. */
+    private final class Listener extends Operators.MonoSubscriber<LeaseLoss, LeaseLoss> {
+        private static final String THREW = "A subscriber of Lease.lost() threw an exception";
 
         /** Guarded by the signal. */
         private LinkedDeque.@Nullable Node<Listener> node;
 
-        Listener(LossSignal signal, CoreSubscriber<? super LeaseLoss> actual) {
-            this.signal = signal;
-            this.actual = actual;
+        Listener(CoreSubscriber<? super LeaseLoss> actual) {
+            super(actual);
         }
 
-        boolean isOver() {
-            return state == OVER;
-        }
-
-        void end(@Nullable LeaseLoss value) {
-            if (value == null) {
-                if (STATE.getAndSet(this, OVER) != OVER) {
-                    guarded(actual::onComplete);
-                }
-                return;
-            }
-            loss = value;
-            if (!STATE.compareAndSet(this, IDLE, LOST) && STATE.compareAndSet(this, REQUESTED, OVER)) {
-                emit(value);
+        void end(@Nullable LeaseLoss result) {
+            if (!isCancelled()) {
+                ForeignCode.run(THREW, result == null ? actual::onComplete : () -> complete(result));
             }
         }
 
         @Override
         public void request(long n) {
-            if (!Operators.validate(n) || STATE.compareAndSet(this, IDLE, REQUESTED)) {
-                return;
-            }
-            LeaseLoss value = loss;
-            if (value != null && STATE.compareAndSet(this, LOST, OVER)) {
-                emit(value);
-            }
+            ForeignCode.run(THREW, () -> super.request(n));
         }
 
         @Override
         public void cancel() {
-            if (STATE.getAndSet(this, OVER) != OVER) {
-                signal.remove(this);
-            }
-        }
-
-        private void emit(LeaseLoss value) {
-            guarded(() -> {
-                actual.onNext(value);
-                actual.onComplete();
-            });
-        }
-
-        private static void guarded(Runnable end) {
-            ForeignCode.run("A subscriber of Lease.lost() threw an exception", end);
+            super.cancel();
+            LossSignal.this.remove(this);
         }
     }
 }
