@@ -44,7 +44,7 @@ final class ClientRuntime {
         signalThreads = new SignalThreads(ownThreads == null ? scheduler::schedule : ownThreads, clock);
         backOff = new BackOff(options.minBackOff(), options.maxBackOff(), random);
         waiterLimit = new WaiterLimit(options.maxWaiters());
-        observation = new Observation(options.observer(), clock);
+        observation = new Observation(options.observer());
         timeouts = new TimeoutWarnings(clock::nanos);
     }
 

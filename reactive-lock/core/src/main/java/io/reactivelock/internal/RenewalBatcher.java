@@ -185,11 +185,11 @@ final class RenewalBatcher extends TimerEntry {
         AtomicInteger renewed = new AtomicInteger();
         AtomicInteger lost = new AtomicInteger();
         return results.doOnNext(result -> (result instanceof RenewalResult.Renewed ? renewed : lost).incrementAndGet())
-                .doFinally(end -> runtime.observation.renewed(new RenewalRound(
+                .doFinally(end -> runtime.observation.report(observer -> observer.renewalRound(new RenewalRound(
                         leases,
                         renewed.get(),
                         lost.get(),
                         leases - renewed.get() - lost.get(),
-                        Duration.ofNanos(runtime.clock.nanos() - sent.nanos()))));
+                        Duration.ofNanos(runtime.clock.nanos() - sent.nanos())))));
     }
 }
