@@ -149,10 +149,7 @@ public interface LockDirectoryContract extends LockBackendContract {
                     .flatMap(lock -> directory.revoke(name, lock.holds().get(0)))
                     .defaultIfEmpty(false));
             if (revoked) {
-                time().await(backend()
-                        .tryAcquire(command(name, newHolder()))
-                        .filter(Granted.class::isInstance)
-                        .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(20), time().scheduler())));
+                Replies.pollGrant(time(), backend().tryAcquire(command(name, newHolder())));
                 assertThat(Duration.ofNanos(time().nanos() - before))
                         .isGreaterThanOrEqualTo(ContractTime.atLeast(grant.leaseTime()));
                 return;
@@ -172,9 +169,7 @@ public interface LockDirectoryContract extends LockBackendContract {
     }
 
     private Granted take(AcquireCommand command) {
-        AttemptResult result = attempt(command);
-        assertThat(result).isInstanceOf(Granted.class);
-        return (Granted) result;
+        return Replies.grant(attempt(command));
     }
 
     private boolean isRenewed(String name, Holder holder) {

@@ -78,10 +78,7 @@ public interface LockNotesContract extends LockBackendContract {
         Mono<Boolean> written =
                 ShortLeases.call(Duration.ofMillis(50), time(), kept -> notes().write(name, TOKEN, "short", kept));
         assertThat(time().await(written)).isTrue();
-        time().await(notes().read(name)
-                .hasElement()
-                .filter(there -> !there)
-                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5), time().scheduler())));
+        Replies.poll(time(), notes().read(name).hasElement(), there -> !there);
         assertThat(written(name, TOKEN - 1, "after data was lost")).isTrue();
     }
 

@@ -10,7 +10,6 @@ import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.LossSignals;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.DisplayName;
@@ -81,9 +80,7 @@ public interface LossSignalsContract extends LockBackendContract {
     }
 
     private void awaitTold(List<Holder> told, Holder holder) {
-        time().await(Mono.fromSupplier(() -> told.contains(holder))
-                .filter(heard -> heard)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5), time().scheduler())));
+        Replies.poll(time(), Mono.fromSupplier(() -> told.contains(holder)), heard -> heard);
     }
 
     private void take(String name, Holder holder) {

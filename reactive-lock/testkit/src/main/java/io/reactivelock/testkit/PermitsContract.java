@@ -2,6 +2,7 @@ package io.reactivelock.testkit;
 
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static io.reactivelock.testkit.LockBackendContract.newName;
+import static io.reactivelock.testkit.Replies.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -58,11 +59,7 @@ public interface PermitsContract extends WaitQueueContract {
         Renewal renewal = new Renewal(name, alive, longLeaseTime());
         assertThat(time().await(backend().renew(List.of(renewal)).single())).isInstanceOf(RenewalResult.Renewed.class);
         Holder next = newHolder();
-        assertThat(time().await(backend()
-                        .tryAcquire(command(name, next, 2, 4, longLeaseTime()))
-                        .filter(Granted.class::isInstance)
-                        .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5), time().scheduler()))))
-                .isInstanceOf(Granted.class);
+        Replies.pollGrant(time(), backend().tryAcquire(command(name, next, 2, 4, longLeaseTime())));
         assertThat(ask(name, newHolder(), 1, 4, longLeaseTime())).isNotInstanceOf(Granted.class);
     }
 
@@ -164,9 +161,7 @@ public interface PermitsContract extends WaitQueueContract {
             line(name, next, 1, 1);
             release(name, holder);
             turns.await(late);
-            time().await(queue().enqueue(command(name, next, 1, 1, longLeaseTime()), CHECK)
-                    .filter(Granted.class::isInstance)
-                    .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(20), time().scheduler())));
+            Replies.pollGrant(time(), queue().enqueue(command(name, next, 1, 1, longLeaseTime()), CHECK));
             turns.awaitRecall(other);
         }
         time().await(slow.close().thenReturn(true));
@@ -234,10 +229,5 @@ public interface PermitsContract extends WaitQueueContract {
 
     private void release(String name, Holder holder) {
         assertThat(time().await(backend().release(name, holder))).isTrue();
-    }
-
-    private static long token(AttemptResult result) {
-        assertThat(result).isInstanceOf(Granted.class);
-        return ((Granted) result).token();
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.testkit;
 
+import static io.reactivelock.testkit.Replies.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -8,7 +9,6 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.LockBackend;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * The fixture of a client test: one lock name, a client and its rivals behind a faulty network, and an observer with
+ * The fixture of a client test: one lock name, a client and its waiters behind a faulty network, and an observer with
  * direct access to the server.
  */
 final class Scene implements AutoCloseable {
@@ -46,7 +46,7 @@ final class Scene implements AutoCloseable {
     private final ContractTime time;
     private final SkippingClock clock;
     private final LockClientOptions options;
-    private final List<LockSubject> rivals = new ArrayList<>();
+    private final List<LockSubject> waitingClients = new ArrayList<>();
     /** The holders for which the observer acquired the lock. */
     private final List<Holder> outsiders = new ArrayList<>();
 
@@ -157,9 +157,7 @@ final class Scene implements AutoCloseable {
     }
 
     void awaitUntil(BooleanSupplier condition) {
-        await(Mono.fromSupplier(condition::getAsBoolean)
-                .filter(met -> met)
-                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5), time.scheduler())));
+        Replies.poll(time, Mono.fromSupplier(condition::getAsBoolean), met -> met);
     }
 
     Lease acquired() {
@@ -183,19 +181,17 @@ final class Scene implements AutoCloseable {
 
     /** Starts an acquire in another client, and waits until its request has been sent. */
     Waiter waiter() {
-        LockSubject rival = source.open(network, options);
-        rivals.add(rival);
+        LockSubject other = source.open(network, options);
+        waitingClients.add(other);
         long sent = network.calls(acquireOperation());
-        Waiter waiter = new Waiter(rival.acquire(request()));
+        Waiter waiter = new Waiter(other.acquire(request()));
         awaitEnd(network.whenCalled(acquireOperation(), sent + 1));
         return waiter;
     }
 
     /** Returns the token of the holder's grant, by repeating the holder's request on the server. */
     long tokenOf(Holder holder) {
-        AttemptResult result = await(observer.tryAcquire(new AcquireCommand(name, holder, LONG, 0, 1)));
-        assertThat(result).isInstanceOf(Granted.class);
-        return ((Granted) result).token();
+        return token(await(observer.tryAcquire(new AcquireCommand(name, holder, LONG, 0, 1))));
     }
 
     boolean isFree() {
@@ -210,10 +206,7 @@ final class Scene implements AutoCloseable {
     /** Waits until the lock is free, and acquires it through the observer for the given lease time. */
     Holder takeWhenFree(Duration leaseTime) {
         Holder holder = LockBackendContract.newHolder();
-        Mono<AttemptResult> attempt =
-                ShortLeases.attempt(observer, new AcquireCommand(name, holder, leaseTime, 0, 1), time);
-        await(attempt.filter(Granted.class::isInstance)
-                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5), time.scheduler())));
+        Replies.pollGrant(time, ShortLeases.attempt(observer, new AcquireCommand(name, holder, leaseTime, 0, 1), time));
         outsiders.add(holder);
         return holder;
     }
@@ -231,7 +224,7 @@ final class Scene implements AutoCloseable {
     public void close() {
         network.heal();
         awaitEnd(client.close());
-        rivals.forEach(rival -> awaitEnd(rival.close()));
+        waitingClients.forEach(other -> awaitEnd(other.close()));
         outsiders.forEach(holder -> awaitEnd(observer.release(name, holder)));
         awaitFree();
         awaitEnd(observer.close());

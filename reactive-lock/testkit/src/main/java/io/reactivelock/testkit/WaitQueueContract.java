@@ -2,6 +2,7 @@ package io.reactivelock.testkit;
 
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static io.reactivelock.testkit.LockBackendContract.newName;
+import static io.reactivelock.testkit.Replies.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -247,15 +248,11 @@ public interface WaitQueueContract extends LockBackendContract {
     }
 
     private long enter(String name, Holder holder) {
-        AttemptResult result = time().await(queue().enqueue(commandOf(name, holder), CHECK));
-        assertThat(result).isInstanceOf(Granted.class);
-        return ((Granted) result).token();
+        return token(time().await(queue().enqueue(commandOf(name, holder), CHECK)));
     }
 
     private void enterWhenFree(String name, Holder holder) {
-        time().await(queue().enqueue(commandOf(name, holder), CHECK)
-                .filter(Granted.class::isInstance)
-                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(20), time().scheduler())));
+        Replies.pollGrant(time(), queue().enqueue(commandOf(name, holder), CHECK));
     }
 
     private void line(String name, Holder holder) {
