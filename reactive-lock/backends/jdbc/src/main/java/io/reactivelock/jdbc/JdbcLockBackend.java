@@ -1,30 +1,16 @@
 package io.reactivelock.jdbc;
 
-import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
-import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.spi.Consistency;
-import io.reactivelock.spi.LeaseTimes;
-import io.reactivelock.spi.LockBackend;
-import io.reactivelock.spi.LockDirectory;
-import io.reactivelock.spi.LockNotes;
-import io.reactivelock.spi.LossSignals;
-import io.reactivelock.spi.Renewal;
-import io.reactivelock.spi.RenewalResult;
-import io.reactivelock.spi.WaitQueue;
+import io.reactivelock.spi.DelegatingLockBackend;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BackendTimes;
 import io.reactivelock.sql.internal.SqlValues;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import javax.sql.DataSource;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -48,7 +34,7 @@ import reactor.core.publisher.Mono;
  *
  * <p>See {@code docs/stores/jdbc.md}.
  */
-public final class JdbcLockBackend implements LockBackend {
+public final class JdbcLockBackend extends DelegatingLockBackend {
     private static final Duration LONGEST_START = Duration.ofSeconds(30);
 
     private final Source source;
@@ -57,30 +43,28 @@ public final class JdbcLockBackend implements LockBackend {
     private final boolean polls;
     private final int size;
     private final SessionPool sessions;
-    private final LockBackend locks;
-    private final Mono<Void> createSchema;
 
     private JdbcLockBackend(Source source, Database database, BackendTimes times, boolean polls, int size) {
+        this(source, database, times, polls, size, new SessionPool(source, database, times.replyTimeout(), size));
+    }
+
+    private JdbcLockBackend(
+            Source source, Database database, BackendTimes times, boolean polls, int size, SessionPool pool) {
+        super(
+                database == Database.POSTGRESQL
+                        ? PostgresLockBackend.create(pool)
+                                .claimTime(times.claimTime())
+                                .replyTimeout(times.replyTimeout())
+                        : MySqlLockBackend.create(pool)
+                                .claimTime(times.claimTime())
+                                .replyTimeout(times.replyTimeout())
+                                .polling(polls));
         this.source = source;
         this.database = database;
         this.times = times;
         this.polls = polls;
         this.size = size;
-        this.sessions = new SessionPool(source, database, times.replyTimeout(), size);
-        if (database == Database.POSTGRESQL) {
-            PostgresLockBackend postgres = PostgresLockBackend.create(sessions)
-                    .claimTime(times.claimTime())
-                    .replyTimeout(times.replyTimeout());
-            this.locks = postgres;
-            this.createSchema = postgres.createSchema();
-        } else {
-            MySqlLockBackend mysql = MySqlLockBackend.create(sessions)
-                    .claimTime(times.claimTime())
-                    .replyTimeout(times.replyTimeout())
-                    .polling(polls);
-            this.locks = mysql;
-            this.createSchema = mysql.createSchema();
-        }
+        this.sessions = pool;
     }
 
     /**
@@ -176,77 +160,15 @@ public final class JdbcLockBackend implements LockBackend {
             source.open().close();
             return null;
         });
+        Mono<Void> createSchema = backend() instanceof PostgresLockBackend postgres
+                ? postgres.createSchema()
+                : ((MySqlLockBackend) backend()).createSchema();
         return firstLogin.timeout(LONGEST_START).onErrorComplete().then(createSchema);
-    }
-
-    @Override
-    public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return locks.tryAcquire(command);
-    }
-
-    @Override
-    public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return locks.renew(renewals);
-    }
-
-    @Override
-    public Mono<Boolean> release(String name, Holder holder) {
-        return locks.release(name, holder);
-    }
-
-    @Override
-    public Optional<WaitQueue> waitQueue() {
-        return locks.waitQueue();
-    }
-
-    @Override
-    public Optional<LossSignals> lossSignals() {
-        return locks.lossSignals();
-    }
-
-    @Override
-    public Optional<LockNotes> notes() {
-        return locks.notes();
-    }
-
-    @Override
-    public Optional<LockDirectory> directory() {
-        return locks.directory();
-    }
-
-    @Override
-    public Optional<LockBackend> permits() {
-        return locks.permits();
-    }
-
-    @Override
-    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
-        return locks.forgetUnused(prefix, unused);
-    }
-
-    @Override
-    public Consistency consistency() {
-        return locks.consistency();
-    }
-
-    @Override
-    public LeaseTimes leaseTimes() {
-        return locks.leaseTimes();
-    }
-
-    @Override
-    public Mono<Void> connect() {
-        return locks.connect();
-    }
-
-    @Override
-    public Mono<Void> ping() {
-        return locks.ping();
     }
 
     /** Closes the backend's connections. Your {@code DataSource} stays open. */
     @Override
     public Mono<Void> close() {
-        return locks.close().then(sessions.close());
+        return super.close().then(sessions.close());
     }
 }
