@@ -13,8 +13,7 @@ import com.azure.storage.blob.options.BlobParallelUploadOptions;
 import com.azure.storage.blob.specialized.BlobLeaseAsyncClient;
 import com.azure.storage.blob.specialized.BlobLeaseClientBuilder;
 import io.reactivelock.Holder;
-import io.reactivelock.LockBackendException;
-import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.StoreErrors;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
@@ -94,12 +93,7 @@ final class LeasedBlob {
             }
             long above = Math.max(last, command.tokenAbove());
             if (above == Long.MAX_VALUE) {
-                return lease.releaseLease()
-                        .then(Mono.error(new LockBackendException(
-                                name,
-                                Kind.PERMANENT,
-                                "the fencing tokens of this lock are used up; check tokenAbove, and use another name",
-                                null)));
+                return lease.releaseLease().then(Mono.error(StoreErrors.noTokens(name)));
             }
             return writeToken(above + 1, found.getETag()).thenReturn(granted(command, above + 1));
         });

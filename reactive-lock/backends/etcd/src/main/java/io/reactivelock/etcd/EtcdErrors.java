@@ -127,14 +127,6 @@ final class EtcdErrors {
         return error instanceof LockBackendException && error.getCause() instanceof IllegalArgumentException;
     }
 
-    static LockBackendException tokensUsedUp(String name) {
-        return failed(
-                name,
-                Kind.PERMANENT,
-                "the fencing tokens of this lock are used up; check tokenAbove, and use another name",
-                null);
-    }
-
     /** Returns the error for a reply that may have come from a deposed leader. */
     static LockBackendException leaderChanged(String what) {
         return failed(what, Kind.UNKNOWN, "the etcd leader changed during the renewal", null);

@@ -1,6 +1,7 @@
 package io.reactivelock.etcd;
 
 import io.reactivelock.LockBackendException;
+import io.reactivelock.shared.internal.StoreErrors;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import reactor.core.publisher.Mono;
@@ -42,7 +43,7 @@ final class EtcdGrants {
         boolean raise = own.raised() == 0 && floor >= own.created();
         if (raise && floor == Long.MAX_VALUE) {
             return afterEffect(entries.remove(command.name(), command.holder()))
-                    .then(Mono.error(() -> EtcdErrors.tokensUsedUp(command.name())));
+                    .then(Mono.error(() -> StoreErrors.noTokens(command.name())));
         }
         if (raise || !own.lasts(command.leaseTime())) {
             return afterEffect(entries.change(state, own, command.leaseTime(), raise ? floor + 1 : own.raised()))

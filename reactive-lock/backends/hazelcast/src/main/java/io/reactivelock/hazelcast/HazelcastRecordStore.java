@@ -3,11 +3,9 @@ package io.reactivelock.hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.cp.CPSubsystem;
 import com.hazelcast.cp.IAtomicReference;
-import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.record.LockRecord;
 import io.reactivelock.record.RecordStore;
-import io.reactivelock.shared.internal.Texts;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -19,7 +17,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
@@ -29,7 +26,6 @@ import reactor.util.Loggers;
 final class HazelcastRecordStore implements RecordStore {
     private static final Logger LOG = Loggers.getLogger(HazelcastLockBackend.class);
     private static final String GROUP = "@reactive-lock";
-    private static final String NOBODY = "-";
     private static final int MOST_REFERENCES = 10_000;
 
     private final HazelcastInstance hazelcast;
@@ -58,17 +54,18 @@ final class HazelcastRecordStore implements RecordStore {
 
     @Override
     public Mono<LockRecord> read(String name) {
-        return call(name, IAtomicReference::getAsync).map(value -> LockRecord.decode(name, () -> record(value)));
+        return call(name, IAtomicReference::getAsync)
+                .map(value -> LockRecord.decode(name, () -> LockRecord.parse((String) value)));
     }
 
     @Override
     public Mono<Boolean> create(String name, LockRecord record) {
-        return call(name, reference -> reference.compareAndSetAsync(null, text(record)));
+        return call(name, reference -> reference.compareAndSetAsync(null, record.toText()));
     }
 
     @Override
     public Mono<Boolean> replace(String name, LockRecord expected, LockRecord record) {
-        return call(name, reference -> reference.compareAndSetAsync(text(expected), text(record)));
+        return call(name, reference -> reference.compareAndSetAsync(expected.toText(), record.toText()));
     }
 
     private <T> Mono<T> call(String name, Function<IAtomicReference<Object>, CompletionStage<T>> operation) {
@@ -121,38 +118,5 @@ final class HazelcastRecordStore implements RecordStore {
                 subsystem.getAtomicReference(URLEncoder.encode(name, StandardCharsets.UTF_8) + GROUP);
         references.put(name, reference);
         return reference;
-    }
-
-    private static String text(LockRecord record) {
-        return String.join(
-                " ",
-                Long.toString(record.version()),
-                text(record.holder()),
-                Long.toString(record.token()),
-                Long.toString(record.lastToken()),
-                Long.toString(record.leaseMillis()),
-                text(record.releasedBy()));
-    }
-
-    private static String text(@Nullable Holder holder) {
-        return holder == null ? NOBODY : holder.toString();
-    }
-
-    private static LockRecord record(Object value) {
-        String[] parts = ((String) value).split(" ", -1);
-        if (parts.length != 6) {
-            throw new IllegalArgumentException(Texts.quoted((String) value));
-        }
-        return new LockRecord(
-                Long.parseLong(parts[0]),
-                holder(parts[1]),
-                Long.parseLong(parts[2]),
-                Long.parseLong(parts[3]),
-                Long.parseLong(parts[4]),
-                holder(parts[5]));
-    }
-
-    private static @Nullable Holder holder(String text) {
-        return text.equals(NOBODY) ? null : Holder.parse(text);
     }
 }

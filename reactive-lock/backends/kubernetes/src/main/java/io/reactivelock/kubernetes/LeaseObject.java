@@ -17,7 +17,6 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The stored format: a Lease as the server returned it. The lock's record and its note are annotations, and the spec
@@ -56,7 +55,7 @@ record LeaseObject(JsonObject json, Instant date) {
     /** Returns the record, or throws a permanent {@link LockBackendException}. */
     LockRecord record(String name) {
         return LockRecord.decode(name, () -> {
-            LockRecord own = annotation(RECORD).map(LeaseObject::parse).orElse(null);
+            LockRecord own = annotation(RECORD).map(LockRecord::parse).orElse(null);
             if (own != null
                     && (own.holder() == null ? identity().isEmpty() : identity().endsWith("_" + own.holder()))) {
                 return own;
@@ -91,7 +90,7 @@ record LeaseObject(JsonObject json, Instant date) {
             spec.put("acquireTime", time);
             spec.put("leaseTransitions", (spec.getInt("leaseTransitions") + 1) & Integer.MAX_VALUE);
         }
-        JsonObject lease = annotated(name, RECORD, format(next));
+        JsonObject lease = annotated(name, RECORD, next.toText());
         lease.put("spec", spec);
         return lease;
     }
@@ -233,25 +232,5 @@ record LeaseObject(JsonObject json, Instant date) {
 
     private static JsonObject child(JsonObject parent, String key) {
         return parent.getObject(key, new JsonObject());
-    }
-
-    private static String format(LockRecord record) {
-        return record.version() + " " + Objects.toString(record.holder(), "-") + " " + record.token() + " "
-                + record.lastToken() + " " + record.leaseMillis() + " " + Objects.toString(record.releasedBy(), "-");
-    }
-
-    private static LockRecord parse(String text) {
-        String[] fields = text.split(" ", -1);
-        return new LockRecord(
-                Long.parseLong(fields[0]),
-                holder(fields[1]),
-                Long.parseLong(fields[2]),
-                Long.parseLong(fields[3]),
-                Long.parseLong(fields[4]),
-                holder(fields[5]));
-    }
-
-    private static @Nullable Holder holder(String text) {
-        return text.equals("-") ? null : Holder.parse(text);
     }
 }

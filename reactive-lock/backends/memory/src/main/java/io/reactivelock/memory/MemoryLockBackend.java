@@ -2,6 +2,7 @@ package io.reactivelock.memory;
 
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
+import io.reactivelock.shared.internal.StoreErrors;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -121,12 +122,7 @@ public class MemoryLockBackend implements LockBackend, WaitQueue, LossSignals {
     private Mono<AttemptResult> attempt(String name, Function<MemoryLock, AttemptResult> step) {
         return Mono.fromSupplier(() -> locks.with(name, lock -> {
             if (locks.isUsedByOtherKind(name, now())) {
-                throw new LockBackendException(
-                        name,
-                        LockBackendException.Kind.PERMANENT,
-                        "a lock and permits with one name would not exclude each other; give the permits another name,"
-                                + " or replace the lock with all permits or a write lock",
-                        null);
+                throw new LockBackendException(name, LockBackendException.Kind.PERMANENT, StoreErrors.OTHER_KIND, null);
             }
             return step.apply(lock);
         }));

@@ -11,6 +11,8 @@ import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
+import io.reactivelock.sql.internal.DirectoryEntry;
+import io.reactivelock.sql.internal.SqlLockErrors;
 import io.reactivelock.sql.internal.SqlValues;
 import java.util.List;
 import java.util.Objects;
@@ -31,10 +33,7 @@ final class MySqlDirectory implements LockDirectory, LockListing {
     @Override
     public Mono<ListedLock> inspect(String name) {
         return entries(name, bytes(""), bytes(name), bytes(name))
-                .flatMap(entries -> entries.stream().anyMatch(DirectoryEntry::isEndless)
-                        ? Mono.error(MySqlErrors.endless(name))
-                        : Mono.justOrEmpty(
-                                DirectoryEntry.locks(entries).stream().findFirst()));
+                .flatMap(entries -> DirectoryEntry.inspect(name, entries));
     }
 
     @Override
@@ -60,7 +59,7 @@ final class MySqlDirectory implements LockDirectory, LockListing {
     private Mono<List<DirectoryEntry>> entries(String what, byte[] after, byte[] lowest, byte[] highest) {
         List<byte[]> parameters = List.of(after, lowest, highest, after, lowest, highest);
         return connections
-                .onPool(MySqlCall.rows(what, sql.entries(), parameters, DirectoryEntry::of))
+                .onPool(MySqlCall.rows(what, sql.entries(), parameters, DirectoryRows::of))
                 .flatMap(rows -> rows.isEmpty()
                         ? Mono.error(MySqlErrors.noRow(what))
                         : Mono.just(rows.stream().flatMap(Optional::stream).toList()));
@@ -75,11 +74,7 @@ final class MySqlDirectory implements LockDirectory, LockListing {
     }
 
     private static LockBackendException standInBusy(String name) {
-        return new LockBackendException(
-                name,
-                LockBackendException.Kind.TRANSIENT,
-                "an earlier revocation of this holder has not ended yet; revoke the lock again",
-                null);
+        return new LockBackendException(name, LockBackendException.Kind.TRANSIENT, SqlLockErrors.STAND_IN_BUSY, null);
     }
 
     @Override

@@ -1,18 +1,18 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.sql.internal.SqlLockErrors.failed;
+
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
-import io.reactivelock.shared.internal.Texts;
-import io.reactivelock.sql.internal.ForeignTransactionException;
+import io.reactivelock.shared.internal.StoreErrors;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.NoConnectionException;
-import io.reactivelock.sql.internal.SqlValues;
+import io.reactivelock.sql.internal.SqlLockErrors;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeoutException;
 
 /** Converts failures of the driver, the pool and the server to the backend's exception, with a remedy. */
 final class MySqlErrors {
@@ -27,44 +27,22 @@ final class MySqlErrors {
     private static final int OUT_OF_RANGE = 1690;
     private static final int STATEMENT_LOG = 1665;
 
-    private static final String ENDLESS_HINT = "the lock's row was edited and never expires; reset its held_until";
-    private static final String FOREIGN_HINT =
-            "the pool returned a connection on which the application has left a transaction open"
-                    + "; commit or roll back before you close a connection";
-
     private MySqlErrors() {}
 
     /** Classifies any failure of a call. */
     static LockBackendException of(String what, Throwable error, Duration timeout) {
+        Throwable cause = error.getCause();
+        if (error instanceof NoConnectionException && cause != null) {
+            return ofConnecting(what, cause);
+        }
         if (error instanceof LockBackendException known) {
             return known;
-        }
-        if (error instanceof NoConnectionException) {
-            Throwable cause = error.getCause();
-            return cause == null ? noConnection(what, timeout) : ofConnecting(what, cause);
         }
         if (error instanceof MySqlSessions.StatementLogException) {
             return new LockBackendException(what, Kind.PERMANENT, String.valueOf(error.getMessage()), null);
         }
-        if (error instanceof ForeignTransactionException) {
-            return new LockBackendException(what, Kind.TRANSIENT, FOREIGN_HINT, null);
-        }
-        return error instanceof TimeoutException
-                ? new LockBackendException(
-                        what,
-                        Kind.UNKNOWN,
-                        "no reply from MySQL within " + Texts.duration(timeout) + "; check the server and the network",
-                        null)
-                : ofStatement(what, error);
-    }
-
-    private static LockBackendException noConnection(String what, Duration within) {
-        return new LockBackendException(
-                what,
-                Kind.TRANSIENT,
-                "no connection to MySQL within " + Texts.duration(within)
-                        + "; the pool is exhausted, or the server does not answer; enlarge the pool, or check the server",
-                null);
+        LockBackendException ofCall = SqlLockErrors.ofCall("MySQL", what, error, timeout);
+        return ofCall != null ? ofCall : ofStatement(what, error);
     }
 
     /** Classifies a failure to connect. No statement was sent. */
@@ -88,7 +66,7 @@ final class MySqlErrors {
                         Kind.UNKNOWN,
                         "the MySQL server is out of memory or space; free some, and try again",
                         error);
-            case FOREIGN_TRANSACTION -> failed(what, Kind.TRANSIENT, FOREIGN_HINT, error);
+            case FOREIGN_TRANSACTION -> failed(what, Kind.TRANSIENT, SqlLockErrors.OPEN_TRANSACTION, error);
             case NOT_PRIMARY ->
                 failed(
                         what,
@@ -120,16 +98,13 @@ final class MySqlErrors {
                     + " and CREATE and CREATE ROUTINE for createSchema()";
         }
         return switch (MySqlFailure.number(error)) {
-            case ENDLESS -> ENDLESS_HINT;
-            case NO_TOKENS, OUT_OF_RANGE ->
-                "the fencing tokens of this lock are used up; check tokenAbove, and use another name";
+            case ENDLESS -> SqlLockErrors.ENDLESS;
+            case NO_TOKENS, OUT_OF_RANGE -> StoreErrors.NO_TOKENS;
             case SHARED_SESSION ->
                 "a proxy shares the session of the listener with other connections"
                         + "; bypass it with MySqlLockBackend.create(pool, direct)";
-            case OTHER_LIMIT -> "all requests for permits of one name need the same limit";
-            case NAME_OF_A_LOCK ->
-                "a lock and permits with one name would not exclude each other; give the permits another name,"
-                        + " or replace the lock with all permits or a write lock";
+            case OTHER_LIMIT -> StoreErrors.OTHER_LIMIT;
+            case NAME_OF_A_LOCK -> StoreErrors.OTHER_KIND;
             case STATEMENT_LOG -> "the locks need binlog_format ROW or MIXED";
             default -> "MySQL rejected the statement";
         };
@@ -140,16 +115,8 @@ final class MySqlErrors {
         return new R2dbcTransientResourceException("read_only is on", "HY000", READ_ONLY);
     }
 
-    static LockBackendException endless(String what) {
-        return new LockBackendException(what, Kind.PERMANENT, ENDLESS_HINT, null);
-    }
-
     static LockBackendException noRow(String what) {
         return new LockBackendException(
                 what, Kind.UNKNOWN, "the reply of MySQL ended without a result; check the server, and try again", null);
-    }
-
-    private static LockBackendException failed(String what, Kind kind, String hint, Throwable error) {
-        return new LockBackendException(what, kind, hint + " (" + SqlValues.quote(error) + ")", error);
     }
 }

@@ -1,29 +1,27 @@
 package io.reactivelock.postgresql;
 
 import static io.reactivelock.sql.internal.SqlValues.value;
+import static java.lang.Long.parseLong;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.r2dbc.spi.Readable;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.ListedHold;
-import io.reactivelock.spi.ListedLock;
-import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.ListedWaiter;
-import io.reactivelock.sql.internal.SqlValues;
-import java.time.Duration;
-import java.util.ArrayList;
+import io.reactivelock.sql.internal.DirectoryEntry;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The reply to a read of {@link DirectorySql}.
  *
- * @param hasEndless whether the page omits a row that was edited to never expire
+ * @param next the cursor of the next step, or null after the last
  */
-record DirectoryReply(ListedPage page, boolean hasEndless) {
+record DirectoryReply(
+        List<DirectoryEntry> entries, @Nullable String next) {
     // The fields of an entry. The name is in hexadecimal, because it can contain the separators.
     private static final int ENDS = 0;
     private static final int LIMIT = 1;
@@ -40,46 +38,30 @@ record DirectoryReply(ListedPage page, boolean hasEndless) {
             throw PostgresErrors.readOnly();
         }
         long now = value(row, 2, Long.class);
-        Map<String, List<String[]>> byName = new LinkedHashMap<>();
-        boolean hasEndless = false;
-        String entries = value(row, 3, String.class);
-        for (String text : entries.isEmpty() ? new String[0] : entries.split(",", -1)) {
-            String[] entry = text.split(" ", NAME + 1);
-            if (entry[ENDS].isEmpty()) {
-                hasEndless = true;
-            } else {
-                byName.computeIfAbsent(entry[NAME], name -> new ArrayList<>()).add(entry);
-            }
-        }
-        List<ListedLock> locks =
-                byName.values().stream().map(each -> lock(each, now)).toList();
-        return new DirectoryReply(new ListedPage(locks, row.get(1, String.class)), hasEndless);
+        List<DirectoryEntry> entries = Stream.of(value(row, 3, String.class).split(",", -1))
+                .filter(text -> !text.isEmpty())
+                .map(text -> entry(text.split(" ", NAME + 1), now))
+                .toList();
+        return new DirectoryReply(entries, row.get(1, String.class));
     }
 
-    private static ListedLock lock(List<String[]> entries, long now) {
-        List<ListedHold> holds = new ArrayList<>();
-        List<ListedWaiter> waiters = new ArrayList<>();
-        long waiting = 0;
-        for (String[] entry : entries) {
-            Holder holder = LockCalls.holder(UUID.fromString(entry[HOLDER]));
-            if (entry[TOKEN].isEmpty()) {
-                waiting = Long.parseLong(entry[WAITING]);
-                waiters.add(new ListedWaiter(holder, null));
-            } else {
-                holds.add(hold(holder, entry, now));
-            }
+    private static DirectoryEntry entry(String[] fields, long now) {
+        String name = new String(HexFormat.of().parseHex(fields[NAME]), UTF_8);
+        int limit = Integer.parseInt(fields[LIMIT]);
+        if (fields[ENDS].isEmpty()) {
+            return new DirectoryEntry(name, limit, null, null, 0);
         }
-        String[] first = entries.get(0);
-        String name = new String(HexFormat.of().parseHex(first[NAME]), UTF_8);
-        return new ListedLock(name, Integer.parseInt(first[LIMIT]), holds, waiting, waiters);
-    }
-
-    private static ListedHold hold(Holder holder, String[] entry, long now) {
-        long token = Long.parseLong(entry[TOKEN]);
-        long highest = token + (Integer.parseInt(entry[TOKENS]) - 1);
-        Duration remaining = SqlValues.micros(Long.parseLong(entry[ENDS]) - now);
-        // The first token is the time of the grant, unless an earlier token or a fence was ahead of the clock.
-        Duration heldFor = token <= now ? SqlValues.micros(now - token) : null;
-        return new ListedHold(holder, Integer.parseInt(entry[PERMITS]), highest, remaining, heldFor);
+        Holder holder = LockCalls.holder(UUID.fromString(fields[HOLDER]));
+        if (fields[TOKEN].isEmpty()) {
+            return new DirectoryEntry(name, limit, null, new ListedWaiter(holder, null), parseLong(fields[WAITING]));
+        }
+        ListedHold hold = DirectoryEntry.grant(
+                holder,
+                Integer.parseInt(fields[PERMITS]),
+                parseLong(fields[TOKEN]),
+                parseLong(fields[TOKENS]),
+                parseLong(fields[ENDS]),
+                now);
+        return new DirectoryEntry(name, limit, hold, null, 0);
     }
 }

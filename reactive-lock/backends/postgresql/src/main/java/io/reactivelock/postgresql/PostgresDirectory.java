@@ -7,6 +7,7 @@ import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import io.reactivelock.sql.internal.BackendCall;
+import io.reactivelock.sql.internal.DirectoryEntry;
 import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
 import java.util.List;
@@ -37,10 +38,7 @@ final class PostgresDirectory implements LockDirectory, LockListing {
     public Mono<ListedLock> inspect(String name) {
         return connections
                 .onPool(new SqlCall<>(name, sql.inspect(), List.of(name), DirectoryReply::of))
-                .map(rows -> rows.get(0))
-                .flatMap(reply -> reply.hasEndless()
-                        ? Mono.error(PostgresErrors.endless(name))
-                        : Mono.justOrEmpty(reply.page().locks().stream().findFirst()));
+                .flatMap(rows -> DirectoryEntry.inspect(name, rows.getFirst().entries()));
     }
 
     @Override
@@ -53,7 +51,8 @@ final class PostgresDirectory implements LockDirectory, LockListing {
         List<Object> parameters = List.of(prefix, Objects.requireNonNullElse(cursor, ""));
         return connections
                 .onPool(new SqlCall<>(BackendCall.NO_LOCK, sql.list(), parameters, DirectoryReply::of))
-                .map(rows -> rows.get(0).page());
+                .map(List::getFirst)
+                .map(reply -> new ListedPage(DirectoryEntry.locks(reply.entries()), reply.next()));
     }
 
     @Override

@@ -1,25 +1,24 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.sql.internal.SqlLockErrors.failed;
+
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
-import io.reactivelock.shared.internal.Texts;
-import io.reactivelock.sql.internal.ForeignTransactionException;
+import io.reactivelock.shared.internal.StoreErrors;
 import io.reactivelock.sql.internal.NoConnectionException;
-import io.reactivelock.sql.internal.SqlValues;
+import io.reactivelock.sql.internal.SqlLockErrors;
 import io.reactivelock.sql.internal.drivers.PostgresDrivers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Classifies failures of the driver, the pool and PostgreSQL as transient, permanent or of unknown outcome. */
 final class PostgresErrors {
     private static final String READ_ONLY = "25006";
-    private static final String ENDLESS = "the lock's row was edited and never expires; reset its held_until";
 
     /** The server closed a busy connection: transaction timeout, shutdown or crash. */
     private static final Set<String> CLOSED = Set.of("25P04", "57P01", "57P02");
@@ -31,14 +30,12 @@ final class PostgresErrors {
 
     /** Classifies any failure of a call. */
     static LockBackendException of(String what, Throwable error, Duration timeout) {
-        if (error instanceof NoConnectionException) {
-            Throwable cause = error.getCause();
-            return cause == null ? noConnection(what, timeout) : ofConnecting(what, cause);
+        Throwable cause = error.getCause();
+        if (error instanceof NoConnectionException && cause != null) {
+            return ofConnecting(what, cause);
         }
-        if (error instanceof ForeignTransactionException) {
-            return foreignTransaction(what);
-        }
-        return error instanceof TimeoutException ? noReply(what, timeout) : ofStatement(what, error);
+        LockBackendException ofCall = SqlLockErrors.ofCall("PostgreSQL", what, error, timeout);
+        return ofCall != null ? ofCall : ofStatement(what, error);
     }
 
     /** Classifies a failure to connect. No statement was sent. */
@@ -59,25 +56,6 @@ final class PostgresErrors {
             case "3D" -> "; the database does not exist, so create it or correct its name";
             default -> "";
         };
-    }
-
-    private static LockBackendException noConnection(String what, Duration within) {
-        return new LockBackendException(
-                what,
-                Kind.TRANSIENT,
-                "no connection to PostgreSQL within " + Texts.duration(within)
-                        + "; the pool is exhausted, or the server does not answer; enlarge the pool, or check the server",
-                null);
-    }
-
-    /** Returns a transient error: the connection is closed without a commit, so the statement had no effect. */
-    private static LockBackendException foreignTransaction(String what) {
-        return new LockBackendException(
-                what,
-                Kind.TRANSIENT,
-                "the pool returned a connection on which the application has left a transaction open"
-                        + "; commit or roll back before you close a connection",
-                null);
     }
 
     /** Classifies the failure of an auto-commit statement. A statement that PostgreSQL rejects has no effect. */
@@ -123,22 +101,10 @@ final class PostgresErrors {
                         "the PostgreSQL user lacks a privilege; grant USAGE on the schema, and SELECT, INSERT, UPDATE"
                                 + " and DELETE on the reactive_lock tables",
                         error);
-            case "RL001" -> failed(what, Kind.PERMANENT, ENDLESS, error);
-            case "RL002", "22003" ->
-                failed(
-                        what,
-                        Kind.PERMANENT,
-                        "the fencing tokens of this lock are used up; check tokenAbove, and use another name",
-                        error);
-            case "RL004" ->
-                failed(what, Kind.PERMANENT, "all requests for permits of one name need the same limit", error);
-            case "RL005" ->
-                failed(
-                        what,
-                        Kind.PERMANENT,
-                        "a lock and permits with one name would not exclude each other; give the permits another name,"
-                                + " or replace the lock with all permits or a write lock",
-                        error);
+            case "RL001" -> failed(what, Kind.PERMANENT, SqlLockErrors.ENDLESS, error);
+            case "RL002", "22003" -> failed(what, Kind.PERMANENT, StoreErrors.NO_TOKENS, error);
+            case "RL004" -> failed(what, Kind.PERMANENT, StoreErrors.OTHER_LIMIT, error);
+            case "RL005" -> failed(what, Kind.PERMANENT, StoreErrors.OTHER_KIND, error);
             // Class 53: too many connections, out of memory, disk full.
             default ->
                 failed(
@@ -147,14 +113,6 @@ final class PostgresErrors {
                         "PostgreSQL rejected the statement",
                         error);
         };
-    }
-
-    private static LockBackendException noReply(String what, Duration within) {
-        return new LockBackendException(
-                what,
-                Kind.UNKNOWN,
-                "no reply from PostgreSQL within " + Texts.duration(within) + "; check the server and the network",
-                null);
     }
 
     /** Returns the error that a write would get, for a read that has reached a read-only server. */
@@ -166,16 +124,8 @@ final class PostgresErrors {
     static LockBackendException ofRevoking(String what, LockBackendException error) {
         Throwable cause = error.getCause();
         return cause != null && "23505".equals(state(cause))
-                ? failed(
-                        what,
-                        Kind.TRANSIENT,
-                        "an earlier revocation of this holder has not ended yet; revoke the lock again",
-                        cause)
+                ? failed(what, Kind.TRANSIENT, SqlLockErrors.STAND_IN_BUSY, cause)
                 : error;
-    }
-
-    static LockBackendException endless(String what) {
-        return new LockBackendException(what, Kind.PERMANENT, ENDLESS, null);
     }
 
     /** Reports a cancelled wait for a synchronous standby. A failover may lose the commit. */
@@ -228,9 +178,5 @@ final class PostgresErrors {
         return error instanceof R2dbcException answer
                 && "0A000".equals(answer.getSqlState())
                 && "get_relation_info".equals(PostgresDrivers.routine(error));
-    }
-
-    private static LockBackendException failed(String what, Kind kind, String hint, Throwable error) {
-        return new LockBackendException(what, kind, hint + " (" + SqlValues.quote(error) + ")", error);
     }
 }

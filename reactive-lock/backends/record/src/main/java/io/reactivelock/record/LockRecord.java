@@ -3,9 +3,12 @@ package io.reactivelock.record;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.StoreErrors;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Granted;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +88,37 @@ public record LockRecord(
         return failure.getCause() instanceof Unusable;
     }
 
+    /**
+     * Parses the format of {@link #toText()}.
+     *
+     * @param text the stored text
+     * @return the record
+     * @throws IllegalArgumentException if the text is not a record
+     */
+    public static LockRecord parse(String text) {
+        String[] fields = text.split(" ", -1);
+        if (fields.length != 6) {
+            throw new IllegalArgumentException(Texts.quoted(text));
+        }
+        return new LockRecord(
+                Long.parseLong(fields[0]),
+                parseHolder(fields[1]),
+                Long.parseLong(fields[2]),
+                Long.parseLong(fields[3]),
+                Long.parseLong(fields[4]),
+                parseHolder(fields[5]));
+    }
+
+    private static @Nullable Holder parseHolder(String text) {
+        return text.equals("-") ? null : Holder.parse(text);
+    }
+
+    /** {@return the components, separated by spaces, with a hyphen for a missing holder} This format never changes. */
+    public String toText() {
+        return version + " " + Objects.toString(holder, "-") + " " + token + " " + lastToken + " " + leaseMillis + " "
+                + Objects.toString(releasedBy, "-");
+    }
+
     boolean isHeldBy(Holder who) {
         return who.equals(holder);
     }
@@ -93,11 +127,7 @@ public record LockRecord(
     LockRecord grantedTo(AcquireCommand command, long millis, long tokenFloor) {
         long above = Math.max(Math.max(lastToken, tokenFloor), command.tokenAbove());
         if (above == Long.MAX_VALUE) {
-            throw new LockBackendException(
-                    command.name(),
-                    Kind.PERMANENT,
-                    "the fencing tokens of this lock are used up; check tokenAbove, and use another name",
-                    new Unusable(null));
+            throw new LockBackendException(command.name(), Kind.PERMANENT, StoreErrors.NO_TOKENS, new Unusable(null));
         }
         long tokens = Math.min(command.tokens(), Long.MAX_VALUE - above);
         return new LockRecord(version + 1, command.holder(), above + 1, above + tokens, millis, releasedBy);

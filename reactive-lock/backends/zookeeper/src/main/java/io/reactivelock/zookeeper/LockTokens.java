@@ -1,7 +1,6 @@
 package io.reactivelock.zookeeper;
 
-import io.reactivelock.LockBackendException;
-import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.StoreErrors;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.zookeeper.QueueRequests.OwnNode;
 import reactor.core.publisher.Mono;
@@ -49,11 +48,7 @@ final class LockTokens {
                 return Mono.just(first.transaction());
             }
             if (floor == Long.MAX_VALUE) {
-                return Mono.error(new LockBackendException(
-                        command.name(),
-                        Kind.PERMANENT,
-                        "the fencing tokens of this lock are used up; check tokenAbove, and use another name",
-                        null));
+                return Mono.error(StoreErrors.noTokens(command.name()));
             }
             Stored next = new Stored(floor + 1, holder, last.version);
             return requests.storeAndMark(first.path(), LockQueue.token(command.name()), next.text(), last.version)
