@@ -15,16 +15,11 @@ import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
-import io.reactivelock.spi.LeaseTimes;
+import io.reactivelock.spi.DelegatingLockBackend;
 import io.reactivelock.spi.LockBackend;
-import io.reactivelock.spi.LockDirectory;
-import io.reactivelock.spi.LockNotes;
-import io.reactivelock.spi.Renewal;
-import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -48,16 +43,17 @@ import reactor.core.publisher.Mono;
  *
  * <p>See {@code docs/stores/redis.md} for stored data, permissions, limits and managed services.
  */
-public final class RedisLockBackend implements LockBackend, WaitQueue {
+public final class RedisLockBackend extends DelegatingLockBackend implements WaitQueue {
     private final RedisConnections connections;
     private final RedisOptions options;
     private final RedisLocks locks;
     private final RedisWaitQueue queue;
 
     private RedisLockBackend(RedisConnections connections, RedisOptions options) {
+        super(new RedisLocks(connections, options));
         this.connections = connections;
         this.options = options;
-        this.locks = new RedisLocks(connections, options);
+        this.locks = (RedisLocks) backend();
         this.queue = new RedisWaitQueue(connections, locks);
     }
 
@@ -262,9 +258,9 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
      * excludes clients of the first release, and current clients with the same key prefix. First deploy all instances
      * with this option. Remove it once the last lease of an old client has ended. See {@code docs/upgrading.md}.
      *
-     * <p>One script call changes both formats atomically, and its fencing token exceeds the last token of each. A
-     * hand-off costs one more round trip, and waiters check their place instead of sending heartbeats. The Redis user
-     * needs access to the keys and channels of both prefixes.
+     * <p>One script call changes both formats atomically, and its fencing token exceeds the last token of each. Waiters
+     * check their place instead of sending heartbeats. The Redis user needs access to the keys and channels of both
+     * prefixes.
      *
      * @param value the key prefix of the old clients, by default {@code reactive-lock}
      * @return a changed copy
@@ -305,7 +301,7 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
      * {@link io.reactivelock.LockBackendException}, and an acquire tries again.
      *
      * <p>Each grant costs a {@code WAIT}, which needs the permission {@code +wait}. Concurrent grants share one. Other
-     * commands queue behind it; renewals do not, and need no acknowledgement. A hand-off costs one more attempt.
+     * commands queue behind it; renewals do not, and need no acknowledgement.
      *
      * @param count 1 or more; with more than the server has, no lock is ever granted
      * @param timeout how long to wait for the replicas: at least 1 ms, and well below your lease times and wait times
@@ -318,23 +314,8 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
     }
 
     @Override
-    public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return locks.tryAcquire(command);
-    }
-
-    @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
         return queue.enqueue(command, checkInterval);
-    }
-
-    @Override
-    public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return locks.renew(renewals);
-    }
-
-    @Override
-    public Mono<Boolean> release(String name, Holder holder) {
-        return locks.release(name, holder);
     }
 
     @Override
@@ -358,31 +339,6 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
     }
 
     @Override
-    public Consistency consistency() {
-        return locks.consistency();
-    }
-
-    @Override
-    public LeaseTimes leaseTimes() {
-        return locks.leaseTimes();
-    }
-
-    @Override
-    public Optional<LockNotes> notes() {
-        return locks.notes();
-    }
-
-    @Override
-    public Optional<LockDirectory> directory() {
-        return locks.directory();
-    }
-
-    @Override
-    public Optional<LockBackend> permits() {
-        return locks.permits();
-    }
-
-    @Override
     public Optional<WaitQueue> waitQueue() {
         return Optional.of(this);
     }
@@ -390,15 +346,5 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
     @Override
     public Mono<Void> connect() {
         return queue.connect().then(locks.connect());
-    }
-
-    @Override
-    public Mono<Void> ping() {
-        return locks.ping();
-    }
-
-    @Override
-    public Mono<Void> close() {
-        return locks.close();
     }
 }

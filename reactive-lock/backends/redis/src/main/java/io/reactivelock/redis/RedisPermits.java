@@ -45,7 +45,7 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
         this.lines = new PermitLines(turns, timer);
         this.signals = connections.pubSub == null
                 ? null
-                : new RedisSignals(connections.pubSub, channel, options.replicas() != null, turns, message -> false);
+                : new RedisSignals(connections.pubSub, channel, turns, message -> false);
     }
 
     @Override

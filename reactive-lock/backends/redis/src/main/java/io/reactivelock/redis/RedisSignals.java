@@ -29,9 +29,6 @@ final class RedisSignals {
     private final LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> connection;
     private final String channel;
 
-    /** Makes a waiter confirm each hand-off with an attempt: the grant may lack its replicas, or its legacy keys. */
-    private final boolean confirmsHandOffs;
-
     private final LocalTurns turns;
 
     /** Takes the messages that are no signals, and returns false for all others. */
@@ -40,12 +37,10 @@ final class RedisSignals {
     RedisSignals(
             LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> connection,
             String channel,
-            boolean confirmsHandOffs,
             LocalTurns turns,
             Predicate<String> interceptor) {
         this.connection = connection;
         this.channel = channel;
-        this.confirmsHandOffs = confirmsHandOffs;
         this.turns = turns;
         this.interceptor = interceptor;
     }
@@ -133,7 +128,7 @@ final class RedisSignals {
             return new WaitSignal.Contended(Holder.parse(message));
         }
         // A grant without a time comes from another server than the waiter's attempt went to, so its age is unknown.
-        if (words.length == 5 || (words.length == 6 && confirmsHandOffs)) {
+        if (words.length == 5) {
             return new WaitSignal.Turn(Holder.parse(words[0]));
         }
         return new WaitSignal.HandOff(

@@ -35,7 +35,6 @@ final class RedisWaitQueue implements WaitQueue {
         this.signals = new RedisSignals(
                 Objects.requireNonNull(connections.pubSub),
                 locks.channel,
-                locks.options.replicas() != null || hasLegacyKeys,
                 turns,
                 cluster == null ? message -> false : cluster::onMessage);
     }

@@ -33,8 +33,8 @@ final class ScriptKeys {
     private final String suffix;
     private final @Nullable String legacyPrefix;
     private final byte[][] shared;
-    private final byte[][] rival;
-    private final byte[][] rivalAndCopy;
+    private final byte[][] otherKind;
+    private final byte[][] otherKindAndCopy;
 
     private ScriptKeys(
             AtomicReference<RedisTopology> topology,
@@ -47,9 +47,9 @@ final class ScriptKeys {
         this.suffix = suffix;
         this.legacyPrefix = legacyPrefix;
         this.shared = shared;
-        String rivalSuffix = suffix.isEmpty() ? PERMITS : "";
-        this.rival = bytes(rivalSuffix);
-        this.rivalAndCopy = bytes(rivalSuffix, rivalSuffix + COPY);
+        String otherKindSuffix = suffix.isEmpty() ? PERMITS : "";
+        this.otherKind = bytes(otherKindSuffix);
+        this.otherKindAndCopy = bytes(otherKindSuffix, otherKindSuffix + COPY);
     }
 
     /**
@@ -105,8 +105,8 @@ final class ScriptKeys {
     }
 
     /** Returns the keys that {@code in-use.lua} reads, as suffixes of the lock's key. */
-    byte[][] rivalSuffixes(boolean withCopies) {
-        return withCopies ? rivalAndCopy : rival;
+    byte[][] otherKindSuffixes(boolean withCopies) {
+        return withCopies ? otherKindAndCopy : otherKind;
     }
 
     String lockOf(String name) {

@@ -18,29 +18,14 @@ local PLACES = 8                     -- a waiter so many places back checks half
 local MAX_DEAD = 64                  -- how many dead waiters one command removes
 
 local call, try, match, sub, format = redis.call, redis.pcall, string.match, string.sub, string.format
-local publish = loadfile('publish.lua')
+local queue = loadfile('queue.lua')() -- these three functions need no time
+local add, greater, publish = queue.add, queue.greater, queue.publish
 local stem = LEGACY_PREFIX .. ':' .. match(key, '{.*')
 local lock_key, token_key = stem .. ':lock', stem .. ':token'
 local wait_key, waiters_key = stem .. ':wait', stem .. ':waiters'
 
 local function fail(text)
   error({err = text}, 0)
-end
-
-local function greater(a, b)
-  if #a ~= #b then
-    return #a > #b
-  end
-  return a > b
-end
-
--- digits + n, for n below 10^15
-local function add(digits, n)
-  local high, low = sub(digits, 1, -16), tonumber(sub(digits, -15)) + n
-  if low >= 1e15 then
-    high, low = format('%.0f', (tonumber(high) or 0) + 1), low - 1e15
-  end
-  return high == '' and format('%.0f', low) or high .. format('%015.0f', low)
 end
 
 -- While a slot moves, a node refuses a command with several keys unless it has them all. A GET on the importing node

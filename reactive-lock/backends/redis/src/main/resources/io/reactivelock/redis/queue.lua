@@ -87,6 +87,6 @@ local function reply_line(succeeded, result)
 end
 
 return {
-  RETENTION = RETENTION, add = add, next_token = next_token, hex = hex, enqueue = enqueue,
+  RETENTION = RETENTION, add = add, greater = greater, next_token = next_token, hex = hex, enqueue = enqueue,
   publish = publish, publish_hand_off = publish_hand_off, overwrite = overwrite, reply_line = reply_line,
 }

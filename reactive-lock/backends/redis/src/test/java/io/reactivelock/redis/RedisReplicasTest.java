@@ -236,7 +236,8 @@ class RedisReplicasTest {
                     get(backend.enqueue(command("a", waiter), CHECK));
                     held.release().block(PATIENCE);
                 })
-                .expectNext(new WaitSignal.Turn(waiter))
+                .expectNextMatches(signal -> signal instanceof WaitSignal.HandOff handOff
+                        && handOff.holder().equals(waiter))
                 .thenCancel()
                 .verify(PATIENCE);
         assertThat(get(backend.enqueue(command("a", waiter), CHECK))).isInstanceOf(Granted.class);

@@ -46,8 +46,7 @@ final class SteppedClusterQueue implements WaitQueue {
         NodeHeartbeats heartbeats =
                 new NodeHeartbeats(connections.renewals, locks.channel, VirtualTimeScheduler.create());
         waiters = new ClusterWaiters(locks, heartbeats, turns, time);
-        signals = new RedisSignals(
-                Objects.requireNonNull(connections.pubSub), locks.channel, false, turns, this::onMessage);
+        signals = new RedisSignals(Objects.requireNonNull(connections.pubSub), locks.channel, turns, this::onMessage);
     }
 
     /** Returns a backend for a client that only waits. Closing it closes this queue. */
