@@ -22,8 +22,7 @@ import java.lang.annotation.Target;
  * <p>A reactive method checks the leadership on subscription, and has the leader's lease in the Reactor Context. A
  * blocking method has the lease on its thread, and returns null or an empty {@code Optional} if it is skipped. The
  * application's guards advance the fence at the start of each term, so that the leader's writes are fenced. If the
- * leadership is lost, the work is stopped and fails with {@link io.reactivelock.LeaseLostException}. Requires
- * {@code reactive-lock-recipes}.
+ * leadership is lost, the work is stopped and fails with {@link io.reactivelock.LeaseLostException}.
  *
  * <p>At shutdown, the leader starts no new call, and keeps its lock until the running calls end or Spring's shutdown
  * timeout passes. If a guard rejects its token, as after cleanup has deleted its fence, the leader steps down and

@@ -14,7 +14,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** Reads the last run of each job from the lock store. Needs the recipes module, so it is loaded only for jobs. */
+/** Reads the last run of each job from the lock store. */
 final class JobReport {
     /** Short, so that the endpoint stays usable during an outage. */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);

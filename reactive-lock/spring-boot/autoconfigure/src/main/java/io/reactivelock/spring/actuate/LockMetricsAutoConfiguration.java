@@ -1,7 +1,6 @@
 package io.reactivelock.spring.actuate;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.micrometer.FencingGuardMetrics;
 import io.reactivelock.micrometer.LockMetrics;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -10,7 +9,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
 
 /** Auto-configuration of the lock and guard meters, if there is a {@link MeterRegistry}. */
 @AutoConfiguration(
@@ -30,13 +28,9 @@ final class LockMetricsAutoConfiguration {
         return LockMetrics.create(registry);
     }
 
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(FencingGuardObserver.class)
-    static class GuardMetrics {
-        @Bean
-        @ConditionalOnMissingBean
-        FencingGuardMetrics reactiveLockFencingGuardMetrics(MeterRegistry registry) {
-            return FencingGuardMetrics.create(registry);
-        }
+    @Bean
+    @ConditionalOnMissingBean
+    FencingGuardMetrics reactiveLockFencingGuardMetrics(MeterRegistry registry) {
+        return FencingGuardMetrics.create(registry);
     }
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.actuate;
 
-import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.LockReporter;
@@ -34,7 +33,7 @@ import org.springframework.core.env.Environment;
             "io.reactivelock.spring.client.LockOperationsAutoConfiguration",
             "org.springframework.boot.actuate.autoconfigure.endpoint.EndpointAutoConfiguration"
         })
-@ConditionalOnClass({ConditionalOnAvailableEndpoint.class, LockPage.class, FencingGuardObserver.class})
+@ConditionalOnClass({ConditionalOnAvailableEndpoint.class, LockPage.class})
 @ConditionalOnBean(LocksEndpoint.class)
 @ImportRuntimeHints(LocksPageAutoConfiguration.Hints.class)
 final class LocksPageAutoConfiguration {

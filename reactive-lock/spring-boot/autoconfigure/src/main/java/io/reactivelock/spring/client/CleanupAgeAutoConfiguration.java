@@ -1,11 +1,9 @@
 package io.reactivelock.spring.client;
 
-import io.reactivelock.fencing.FencingGuard;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -13,7 +11,6 @@ import org.springframework.context.annotation.Role;
 
 /** Auto-configuration that validates a configured cleanup age. */
 @AutoConfiguration
-@ConditionalOnClass(FencingGuard.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnProperty("reactive-lock.fencing.cleanup-age")
 @EnableConfigurationProperties(FencingGuardProperties.class)

@@ -17,7 +17,7 @@ import org.springframework.context.annotation.Lazy;
 
 /** Auto-configuration of {@link LockOperations} on the application's backend, with its only or primary guard. */
 @AutoConfiguration(after = {ReactiveLockAutoConfiguration.class, FencingGuardAutoConfiguration.class})
-@ConditionalOnClass({LockOperations.class, FencingGuard.class})
+@ConditionalOnClass(LockOperations.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnSingleCandidate(LockBackend.class)
 final class LockOperationsAutoConfiguration {

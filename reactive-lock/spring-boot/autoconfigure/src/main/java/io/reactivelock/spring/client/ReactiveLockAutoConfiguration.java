@@ -56,7 +56,6 @@ import reactor.util.Loggers;
             RedisLockAutoConfiguration.class
         })
 @Conditional(PropertyRule.ValidSwitches.class)
-@ConditionalOnClass(LockClient.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(ReactiveLockProperties.class)
 public final class ReactiveLockAutoConfiguration {

@@ -8,7 +8,7 @@ import org.springframework.core.env.Environment;
 
 /**
  * The settings that exempt an application or a pool from fencing. Post-processors need them
- * before any property bean exists, and also without a guard on the class path.
+ * before any property bean exists, and also without an SQL guard on the class path.
  */
 public final class FencingPolicy {
 

@@ -29,12 +29,10 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvc
     /** The resolver for the application's exception handlers has order 0. */
     private static final int AFTER_EXCEPTION_HANDLERS = 1;
 
-    private final List<ProblemFamily> problems;
     private final LockWebProperties properties;
     private final ServerResponse.Context converters;
 
-    ProblemResolver(List<ProblemFamily> problems, LockWebProperties properties, ServerResponse.Context converters) {
-        this.problems = problems;
+    ProblemResolver(LockWebProperties properties, ServerResponse.Context converters) {
         this.properties = properties;
         this.converters = converters;
     }
@@ -63,7 +61,7 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvc
     private HandlerExceptionResolver bypass(HandlerExceptionResolver bypassed, List<HandlerExceptionResolver> all) {
         return (request, response, handler, failure) -> {
             if (!DisconnectedClientHelper.isClientDisconnectedException(failure)
-                    || ProblemFamily.find(problems, failure) == null) {
+                    || ProblemDetails.find(failure) == null) {
                 return null;
             }
             return Stream.concat(
@@ -78,7 +76,7 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvc
     @Override
     public @Nullable ModelAndView resolveException(
             HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
-        LockProblem problem = ProblemFamily.find(problems, failure);
+        LockProblem problem = ProblemDetails.find(failure);
         if (problem == null || response.isCommitted()) {
             return null;
         }

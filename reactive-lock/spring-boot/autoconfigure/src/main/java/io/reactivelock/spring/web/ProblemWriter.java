@@ -29,12 +29,10 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
      */
     private static final int BEFORE_THE_ERROR_PAGE = -2;
 
-    private final List<ProblemFamily> problems;
     private final LockWebProperties properties;
     private final ServerResponse.Context context;
 
-    ProblemWriter(List<ProblemFamily> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
-        this.problems = problems;
+    ProblemWriter(LockWebProperties properties, ServerCodecConfigurer codecs) {
         this.properties = properties;
         this.context = new WriterContext(codecs.getWriters());
     }
@@ -46,7 +44,7 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
 
     @Override
     public Mono<Void> handle(ServerWebExchange exchange, Throwable failure) {
-        LockProblem problem = ProblemFamily.find(problems, failure);
+        LockProblem problem = ProblemDetails.find(failure);
         if (problem == null || exchange.getResponse().isCommitted()) {
             return Mono.error(failure);
         }

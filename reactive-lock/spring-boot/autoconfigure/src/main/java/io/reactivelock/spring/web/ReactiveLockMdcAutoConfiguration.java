@@ -17,7 +17,7 @@ import org.springframework.context.annotation.Bean;
  * {@code spring.reactor.context-propagation=auto}.
  */
 @AutoConfiguration
-@ConditionalOnClass({Lease.class, ContextRegistry.class, MDC.class})
+@ConditionalOnClass({ContextRegistry.class, MDC.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnBooleanProperty(name = "reactive-lock.mdc.enabled", matchIfMissing = true)
 public final class ReactiveLockMdcAutoConfiguration {

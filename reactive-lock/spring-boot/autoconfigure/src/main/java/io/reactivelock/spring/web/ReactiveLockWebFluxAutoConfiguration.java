@@ -1,7 +1,5 @@
 package io.reactivelock.spring.web;
 
-import io.reactivelock.LockException;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -9,7 +7,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Import;
 import org.springframework.http.codec.ServerCodecConfigurer;
 import org.springframework.web.reactive.DispatcherHandler;
 
@@ -20,19 +17,17 @@ import org.springframework.web.reactive.DispatcherHandler;
             "org.springframework.boot.autoconfigure.web.reactive.WebFluxAutoConfiguration"
         })
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
-@ConditionalOnClass({LockException.class, DispatcherHandler.class})
+@ConditionalOnClass(DispatcherHandler.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnBooleanProperty(name = "reactive-lock.web.problem-details", matchIfMissing = true)
 @EnableConfigurationProperties(LockWebProperties.class)
-@Import(ProblemFamilies.class)
 public final class ReactiveLockWebFluxAutoConfiguration {
     /** Called by Spring. */
     ReactiveLockWebFluxAutoConfiguration() {}
 
     @Bean
     @ConditionalOnBean(ServerCodecConfigurer.class)
-    ProblemWriter reactiveLockProblemWriter(
-            ObjectProvider<ProblemFamily> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
-        return new ProblemWriter(problems.orderedStream().toList(), properties, codecs);
+    ProblemWriter reactiveLockProblemWriter(LockWebProperties properties, ServerCodecConfigurer codecs) {
+        return new ProblemWriter(properties, codecs);
     }
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.web;
 
-import io.reactivelock.LockException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -9,7 +8,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Import;
 import org.springframework.web.servlet.DispatcherServlet;
 import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandlerAdapter;
 
@@ -20,20 +18,16 @@ import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandl
             "org.springframework.boot.autoconfigure.web.servlet.WebMvcAutoConfiguration"
         })
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-@ConditionalOnClass({LockException.class, DispatcherServlet.class})
+@ConditionalOnClass(DispatcherServlet.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnBooleanProperty(name = "reactive-lock.web.problem-details", matchIfMissing = true)
 @EnableConfigurationProperties(LockWebProperties.class)
-@Import(ProblemFamilies.class)
 final class ReactiveLockWebMvcAutoConfiguration {
     @Bean
     @ConditionalOnBean(RequestMappingHandlerAdapter.class)
     ProblemResolver reactiveLockProblemResolver(
-            ObjectProvider<ProblemFamily> problems,
-            LockWebProperties properties,
-            ObjectProvider<RequestMappingHandlerAdapter> controllers) {
+            LockWebProperties properties, ObjectProvider<RequestMappingHandlerAdapter> controllers) {
         return new ProblemResolver(
-                problems.orderedStream().toList(),
                 properties,
                 () -> controllers
                         .orderedStream()

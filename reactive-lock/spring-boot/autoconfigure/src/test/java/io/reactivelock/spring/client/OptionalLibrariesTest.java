@@ -76,7 +76,13 @@ class OptionalLibrariesTest {
             "io.lettuce.",
             "io.micrometer.",
             "io.r2dbc.",
-            "io.reactivelock.fencing.",
+            "io.reactivelock.fencing.internal.fence.",
+"io.reactivelock.fencing.internal.hibernate.",
+"io.reactivelock.fencing.jdbc.",
+"io.reactivelock.fencing.mysql.",
+"io.reactivelock.fencing.postgresql.",
+"io.reactivelock.fencing.r2dbc.",
+"io.reactivelock.sql.",
             "io.reactivelock.idempotency.",
             "io.reactivelock.jdbc.",
             "io.reactivelock.blocking.",
@@ -84,7 +90,6 @@ class OptionalLibrariesTest {
             "io.reactivelock.mysql.",
             "io.reactivelock.operate.",
             "io.reactivelock.postgresql.",
-            "io.reactivelock.recipes.",
             "io.reactivelock.redis.",
             "kotlin",
             "org.springframework.boot.actuate.",
@@ -239,7 +244,7 @@ class OptionalLibrariesTest {
     @DisplayName("a missing lock schema is found and explained without the guard")
     void explainsAMissingLockSchemaWithoutTheGuard() {
         ConnectionFactory pool = ConnectionFactories.get(PostgresServer.shared().r2dbcUrl() + "?schema=none");
-        application(new HidingClassLoader(List.of("io.reactivelock.fencing.", "io.reactivelock.redis.", "io.lettuce.")))
+        application(new HidingClassLoader(List.of("io.reactivelock.fencing.r2dbc.", "io.reactivelock.fencing.jdbc.", "io.reactivelock.redis.", "io.lettuce.")))
                 .withBean(
                         LockBackend.class,
                         () -> PostgresLockBackend.create(pool).replyTimeout(PATIENCE))

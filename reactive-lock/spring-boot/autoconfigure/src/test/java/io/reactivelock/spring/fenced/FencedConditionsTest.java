@@ -61,7 +61,7 @@ class FencedConditionsTest {
 
     @Test
     void backsOffWithoutTheGuardOnTheClassPath() {
-        runner.withClassLoader(new FilteredClassLoader("io.reactivelock.fencing"))
+        runner.withClassLoader(new FilteredClassLoader("io.reactivelock.fencing.r2dbc"))
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(FencedAutoConfiguration.class));
     }
 

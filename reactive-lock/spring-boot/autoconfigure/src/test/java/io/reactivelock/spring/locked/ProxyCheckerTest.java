@@ -5,7 +5,6 @@ import static io.reactivelock.spring.locked.LockedContexts.leaseName;
 import static io.reactivelock.spring.locked.LockedContexts.withLocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.aop.InvalidLockedException;
@@ -30,7 +29,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
@@ -398,15 +396,5 @@ class ProxyCheckerTest {
         application()
                 .withInitializer(context -> context.getBeanFactory().registerSingleton("mock", new PrivateLeader()))
                 .run(context -> assertThat(context).hasNotFailed());
-    }
-
-    @Test
-    @DisplayName("fails startup without the module for leader election")
-    void namesTheMissingRecipesModule() {
-        withLocks()
-                .withClassLoader(new FilteredClassLoader(LeaderElection.class))
-                .withBean(LeaderInCircle.class)
-                .withAllowCircularReferences(true)
-                .run(context -> assertThat(refusal(context).action()).contains("reactive-lock-recipes"));
     }
 }

@@ -23,10 +23,7 @@ class WebConditionsTest {
 
     @Test
     void enablesProblemDetailsByDefault() {
-        web.run(context -> assertThat(context)
-                .hasSingleBean(ProblemWriter.class)
-                .hasBean("reactiveLockGuardProblems")
-                .hasBean("reactiveLockUnfencedProblems"));
+        web.run(context -> assertThat(context).hasSingleBean(ProblemWriter.class));
     }
 
     @Test
@@ -62,17 +59,6 @@ class WebConditionsTest {
                 .withClassLoader(new FilteredClassLoader("org.springframework.web.reactive"))
                 .run(context ->
                         assertThat(context).hasNotFailed().doesNotHaveBean(ReactiveLockWebFluxAutoConfiguration.class));
-    }
-
-    @Test
-    void keepsTheLockProblemsWithoutGuardAndTransactions() {
-        web.withClassLoader(new FilteredClassLoader("io.reactivelock.fencing", "org.springframework.dao"))
-                .run(context -> assertThat(context)
-                        .hasNotFailed()
-                        .hasSingleBean(ProblemWriter.class)
-                        .hasBean("reactiveLockAcquireProblems")
-                        .doesNotHaveBean("reactiveLockGuardProblems")
-                        .doesNotHaveBean("reactiveLockUnfencedProblems"));
     }
 
     @Test

@@ -11,7 +11,7 @@ import org.springframework.core.annotation.MergedAnnotation;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Finds the {@link FencingGuard} beans of annotated methods. Requires the guard's module. */
+/** Finds the {@link FencingGuard} beans of annotated methods. */
 public final class GuardResolver {
     private GuardResolver() {}
 

@@ -16,7 +16,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Runs one call of a reactive method in the guard's lock sequence. Requires the guard's module.
+ * Runs one call of a reactive method in the guard's lock sequence.
  *
  * @param limit adjusts each request, as a job does
  * @param opensFor whether the method starts with a transaction whose begin can carry a guard's advances

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.internal.aop;
 
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.databases.Guards;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
@@ -27,9 +28,9 @@ public final class LockedRuntimeHints implements RuntimeHintsRegistrar, BeanRegi
                 .registerType(Locked.class, MemberCategory.INVOKE_DECLARED_METHODS)
                 .registerType(Locked.Several.class, MemberCategory.INVOKE_DECLARED_METHODS)
                 .registerType(NameEvaluationContext.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
-        // Jobs detect these optional classes by name.
+        // These optional classes are detected by name.
         hints.reflection()
-                .registerTypeIfPresent(classLoader, "io.reactivelock.recipes.LockedJob")
+                .registerTypeIfPresent(classLoader, Guards.MYSQL_GUARD)
                 .registerTypeIfPresent(classLoader, "io.reactivelock.operate.ClientInfo");
         // LateBodies proxies these interfaces.
         for (String type : List.of(

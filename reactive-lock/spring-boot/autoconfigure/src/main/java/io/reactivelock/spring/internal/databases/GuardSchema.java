@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import reactor.core.publisher.Mono;
 
-/** The guard's schema in the database of a primary pool, for code that must load without the guard's classes. */
+/** The guard's schema in the database of a primary pool, for code that must load without an SQL guard. */
 public interface GuardSchema {
     /** The name of the bean for the primary {@code DataSource}. */
     String JDBC = "reactiveLockJdbcGuardSchema";

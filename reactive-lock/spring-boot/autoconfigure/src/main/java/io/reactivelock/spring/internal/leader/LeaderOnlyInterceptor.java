@@ -6,6 +6,7 @@ import io.reactivelock.LeaseLostException;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.fencing.internal.locking.RolledBackWrites;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.internal.aop.BlockingReturnType;
 import io.reactivelock.spring.internal.aop.LockedMethodInterceptor;
@@ -89,7 +90,7 @@ record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
             return call == null
                     ? Flux.empty()
                     : whileValid(call.lease(), call.fencesAdvanced(), work)
-                            .as(call::failIfRolledBack)
+                            .as(RolledBackWrites::failIfAny)
                             .doOnError(call::onError)
                             .doFinally(end -> call.close());
         });

@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
-import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 import org.springframework.core.io.support.SpringFactoriesLoader.FailureHandler;
@@ -510,15 +509,5 @@ class LockedChecksTest {
                 .withPropertyValues("reactive-lock.enabled=false")
                 .run(context ->
                         assertThat(context.getBean(Blocking.class).blocking()).isEqualTo("done"));
-    }
-
-    @Test
-    @DisplayName("looks for no guard if none is on the class path")
-    void looksForNoGuardWithoutTheLibrary() {
-        ApplicationContextRunner runner = withLocks()
-                .withBean("guard", AdvanceLog.class, AdvanceLog::new)
-                .withClassLoader(new FilteredClassLoader(FencingGuard.class));
-
-        runner.withBean(Fine.class).run(context -> assertThat(context).hasNotFailed());
     }
 }

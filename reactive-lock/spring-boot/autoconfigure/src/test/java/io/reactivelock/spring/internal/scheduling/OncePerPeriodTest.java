@@ -18,7 +18,6 @@ import io.reactivelock.spi.LockNote;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.LockedAutoConfiguration;
-import io.reactivelock.spring.locked.LockedContexts;
 import io.reactivelock.testkit.FaultyLockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testkit.LockFault;
@@ -58,7 +57,6 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
-import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -725,12 +723,8 @@ class OncePerPeriodTest {
     }
 
     @Test
-    void needsNotesAndTheRecipesModule() {
+    void needsAStoreWithNotes() {
         replaceNotes(null);
         assertThatThrownBy(() -> start(Blocking.class)).hasMessageContaining("needs a store with notes");
-        LockedContexts.withLocks()
-                .withClassLoader(new FilteredClassLoader("io.reactivelock.recipes"))
-                .withBean(FixedDelay.class)
-                .run(context -> assertThat(context).getFailure().hasMessageContaining("reactive-lock-recipes"));
     }
 }
