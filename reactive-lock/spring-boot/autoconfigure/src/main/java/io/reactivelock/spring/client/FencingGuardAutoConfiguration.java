@@ -15,7 +15,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.context.annotation.Lazy;
 import reactor.core.publisher.Mono;
 
@@ -34,7 +33,6 @@ import reactor.core.publisher.Mono;
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @EnableConfigurationProperties({FencingGuardProperties.class, ReactiveLockProperties.class})
 @Import(StartUp.DatabaseInitializationOrder.class)
-@ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 public final class FencingGuardAutoConfiguration {
     FencingGuardAutoConfiguration() {}
 

@@ -23,7 +23,6 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Description;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
@@ -47,7 +46,6 @@ import org.springframework.util.ClassUtils;
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties({MySqlLockProperties.class, ReactiveLockProperties.class})
 @Import(StartUp.DatabaseInitializationOrder.class)
-@ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 public final class MySqlLockAutoConfiguration {
     MySqlLockAutoConfiguration() {}
 

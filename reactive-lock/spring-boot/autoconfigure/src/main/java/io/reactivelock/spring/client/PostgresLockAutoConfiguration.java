@@ -18,7 +18,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Description;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.context.annotation.Lazy;
 
 /**
@@ -39,7 +38,6 @@ import org.springframework.context.annotation.Lazy;
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties({PostgresLockProperties.class, ReactiveLockProperties.class})
 @Import(StartUp.DatabaseInitializationOrder.class)
-@ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 public final class PostgresLockAutoConfiguration {
     PostgresLockAutoConfiguration() {}
 

@@ -16,13 +16,8 @@ import io.reactivelock.spring.client.StartUp.SchemaCheck;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.PropertyRule;
 import io.reactivelock.spring.internal.StrippingBindHandler;
-import io.reactivelock.spring.internal.databases.Guards;
-import io.reactivelock.spring.internal.databases.SqlDatabase;
 import io.reactivelock.spring.internal.databases.SqlSchema;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
-import org.springframework.aot.hint.RuntimeHints;
-import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -197,21 +192,5 @@ public final class ReactiveLockAutoConfiguration {
                 client::getObject, () -> LockUse.ofLocks(beans), properties.warmUp(), properties.warmUpTimeout());
     }
 
-    /**
-     * Native image hints for the Lua scripts and the SQL. The jars list these resources too, but in a fixed metadata
-     * format. Spring writes these hints in the format of the builder in use.
-     */
-    static final class ScriptHints implements RuntimeHintsRegistrar {
-        @Override
-        public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
-            hints.resources()
-                    .registerPattern("io/reactivelock/redis/*.lua")
-                    .registerPattern("io/reactivelock/mysql/*.sql")
-                    .registerPattern(SqlSchema.LOCKS.script(SqlDatabase.POSTGRESQL))
-                    .registerPattern(SqlSchema.GUARD.script(SqlDatabase.POSTGRESQL))
-                    .registerPattern(SqlSchema.GUARD.script(SqlDatabase.MYSQL));
-            // Guards looks for this class by name.
-            hints.reflection().registerTypeIfPresent(classLoader, Guards.MYSQL_GUARD);
-        }
-    }
+
 }

@@ -45,7 +45,6 @@ import org.springframework.util.StringUtils;
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties(ReactiveLockProperties.class)
-@ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 public final class RedisLockAutoConfiguration {
     RedisLockAutoConfiguration() {}
 

@@ -18,12 +18,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.aot.hint.RuntimeHints;
-import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
 import org.springframework.boot.SpringApplicationAotProcessor;
 import org.springframework.context.aot.AbstractAotProcessor.Settings;
-import org.springframework.core.io.Resource;
-import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 
 /**
  * Runs an application whose beans were generated ahead of time, as Boot's plugins do. The test builds no native image.
@@ -37,8 +33,8 @@ class AheadOfTimeTest {
     Path folder;
 
     @Test
-    @DisplayName("the beans of locks and guard are generated, and a native image gets scripts and SQL")
-    void generatesBeansAndResourceHints() throws IOException, InterruptedException {
+    @DisplayName("the beans of locks and guard are generated, and run")
+    void generatesBeansThatRun() throws IOException, InterruptedException {
         Path sources = folder.resolve("sources");
         Path resources = folder.resolve("resources");
         Path classes = folder.resolve("classes");
@@ -62,40 +58,9 @@ class AheadOfTimeTest {
                         arguments)
                 .process();
 
-        assertThat(metadata(resources))
-                .contains(
-                        "io/reactivelock/redis/*.lua",
-                        "io/reactivelock/fencing/postgresql/fencing_guard.sql",
-                        "io/reactivelock/mysql/*.sql",
-                        "io/reactivelock/fencing/mysql/fencing_guard.sql");
         compile(sources, classes);
         assertThat(run(classes, arguments))
                 .contains("Starting AOT-processed PreparedApplication", "held for PT7M: true");
-    }
-
-    @Test
-    @DisplayName("a native image gets every Lua script of the Redis backend")
-    void hintsCoverAllScripts() throws IOException {
-        RuntimeHints hints = new RuntimeHints();
-        new ReactiveLockAutoConfiguration.ScriptHints().registerHints(hints, null);
-        Resource[] scripts =
-                new PathMatchingResourcePatternResolver().getResources("classpath*:io/reactivelock/redis/*.lua");
-
-        assertThat(scripts)
-                .extracting(Resource::getFilename)
-                .contains("lock.lua", "renew.lua")
-                .allMatch(name -> RuntimeHintsPredicates.resource()
-                        .forResource("io/reactivelock/redis/" + name)
-                        .test(hints));
-    }
-
-    private static String metadata(Path resources) throws IOException {
-        try (Stream<Path> files = Files.walk(resources)) {
-            Path file = files.filter(it -> it.endsWith("reachability-metadata.json"))
-                    .findFirst()
-                    .orElseThrow();
-            return Files.readString(file).replace("\\/", "/");
-        }
     }
 
     private static void compile(Path sources, Path classes) throws IOException {

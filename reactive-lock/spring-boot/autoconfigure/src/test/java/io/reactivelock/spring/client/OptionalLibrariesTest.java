@@ -14,7 +14,6 @@ import io.reactivelock.LockTimeoutException;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
-import io.reactivelock.spring.client.ReactiveLockAutoConfiguration.ScriptHints;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
 import java.time.Duration;
@@ -27,9 +26,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.springframework.aot.hint.RuntimeHints;
-import org.springframework.aot.hint.RuntimeHintsRegistrar;
-import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.boot.SpringApplication;
@@ -77,12 +73,11 @@ class OptionalLibrariesTest {
             "io.micrometer.",
             "io.r2dbc.",
             "io.reactivelock.fencing.internal.fence.",
-"io.reactivelock.fencing.internal.hibernate.",
-"io.reactivelock.fencing.jdbc.",
-"io.reactivelock.fencing.mysql.",
-"io.reactivelock.fencing.postgresql.",
-"io.reactivelock.fencing.r2dbc.",
-"io.reactivelock.sql.",
+            "io.reactivelock.fencing.internal.hibernate.",
+            "io.reactivelock.fencing.jdbc.",
+            "io.reactivelock.fencing.mysql.",
+            "io.reactivelock.fencing.postgresql.",
+            "io.reactivelock.fencing.r2dbc.",
             "io.reactivelock.idempotency.",
             "io.reactivelock.jdbc.",
             "io.reactivelock.blocking.",
@@ -244,7 +239,11 @@ class OptionalLibrariesTest {
     @DisplayName("a missing lock schema is found and explained without the guard")
     void explainsAMissingLockSchemaWithoutTheGuard() {
         ConnectionFactory pool = ConnectionFactories.get(PostgresServer.shared().r2dbcUrl() + "?schema=none");
-        application(new HidingClassLoader(List.of("io.reactivelock.fencing.r2dbc.", "io.reactivelock.fencing.jdbc.", "io.reactivelock.redis.", "io.lettuce.")))
+        application(new HidingClassLoader(List.of(
+                        "io.reactivelock.fencing.r2dbc.",
+                        "io.reactivelock.fencing.jdbc.",
+                        "io.reactivelock.redis.",
+                        "io.lettuce.")))
                 .withBean(
                         LockBackend.class,
                         () -> PostgresLockBackend.create(pool).replyTimeout(PATIENCE))
@@ -288,17 +287,6 @@ class OptionalLibrariesTest {
                             .expectStatus()
                             .isOk();
                 });
-    }
-
-    @Test
-    @DisplayName("AOT processing registers the scripts")
-    void registersResourceHintsForTheScripts() throws ClassNotFoundException {
-        Class<?> type = new HidingClassLoader(ALL_BUT_WEBFLUX).loadClass(ScriptHints.class.getName());
-        RuntimeHints hints = new RuntimeHints();
-
-        ((RuntimeHintsRegistrar) BeanUtils.instantiateClass(type)).registerHints(hints, null);
-
-        assertThat(hints.resources().resourcePatternHints()).isNotEmpty();
     }
 
     private static ReactiveWebApplicationContextRunner application(ClassLoader loader) {
