@@ -1,39 +1,29 @@
 package io.reactivelock.spring.client;
 
-import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.jdbc.JdbcLockBackend;
-import io.reactivelock.mysql.MySqlLockBackend;
-import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.LockClientCustomizer;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.client.StartUp.LockWarmUp;
-import io.reactivelock.spring.client.StartUp.SchemaCheck;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.PropertyRule;
 import io.reactivelock.spring.internal.StrippingBindHandler;
-import io.reactivelock.spring.internal.databases.SqlSchema;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
-import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
-import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -141,44 +131,9 @@ public final class ReactiveLockAutoConfiguration {
         }
     }
 
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass({R2dbcFencingGuard.class, ConnectionFactory.class})
-    static class GuardSchemaCheck {
-        @Bean
-        SchemaCheck<R2dbcFencingGuard> reactiveLockGuardSchemaCheck(ConfigurableListableBeanFactory beans) {
-            // Deferred, because a mock in the application's test returns null.
-            return new SchemaCheck<>(
-                    beans,
-                    R2dbcFencingGuard.class,
-                    guard -> SqlSchema.requireForGuard(Mono.defer(guard::verifySchema)));
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass({PostgresLockBackend.class, ConnectionFactory.class})
-    static class LockSchemaCheck {
-        @Bean
-        SchemaCheck<PostgresLockBackend> reactiveLockSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return SchemaCheck.ofLocks(beans, PostgresLockBackend.class);
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass({MySqlLockBackend.class, ConnectionFactory.class})
-    static class MySqlLockSchemaCheck {
-        @Bean
-        SchemaCheck<MySqlLockBackend> reactiveLockMySqlLockSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return SchemaCheck.ofLocks(beans, MySqlLockBackend.class);
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(JdbcLockBackend.class)
-    static class JdbcLockSchemaCheck {
-        @Bean
-        SchemaCheck<JdbcLockBackend> reactiveLockJdbcLockSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return SchemaCheck.ofLocks(beans, JdbcLockBackend.class);
-        }
+    @Bean
+    SchemaCheck reactiveLockSchemaCheck(ConfigurableListableBeanFactory beans) {
+        return new SchemaCheck(beans);
     }
 
     /** Also warms up a client that the application defines. Declared after the client, which its condition needs. */
@@ -191,6 +146,4 @@ public final class ReactiveLockAutoConfiguration {
         return new LockWarmUp(
                 client::getObject, () -> LockUse.ofLocks(beans), properties.warmUp(), properties.warmUpTimeout());
     }
-
-
 }

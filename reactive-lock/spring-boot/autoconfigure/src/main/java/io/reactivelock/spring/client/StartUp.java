@@ -2,11 +2,8 @@ package io.reactivelock.spring.client;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.shared.internal.Texts;
-import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.client.ReactiveLockProperties.WarmUp;
-import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.StartupException;
-import io.reactivelock.spring.internal.databases.SqlSchema;
 import io.reactivelock.sql.internal.RetryingExecutor;
 import java.time.Duration;
 import java.util.Optional;
@@ -14,14 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Supplier;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
-import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.annotation.ImportSelector;
-import org.springframework.context.event.EventListener;
 import org.springframework.core.Ordered;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.util.ClassUtils;
@@ -112,51 +105,6 @@ final class StartUp {
         private static Mono<Void> warned(Throwable error) {
             // No stack trace: the message contains the reason.
             return Mono.fromRunnable(() -> LOG.warn(error.getMessage() + "; the first acquire tries again"));
-        }
-    }
-
-    /**
-     * Check that fails startup if the application uses a schema that the database lacks, because every call would fail.
-     * It runs at the end of startup, because the application's runners and listeners may create the schema.
-     */
-    static final class SchemaCheck<T> {
-        private final ConfigurableListableBeanFactory beans;
-        private final Class<T> type;
-        private final Function<T, Mono<Void>> check;
-
-        /**
-         * @param type the type of the beans that need the schema; lazy beans that were never created are skipped
-         * @param check fails if the schema is missing
-         */
-        SchemaCheck(ConfigurableListableBeanFactory beans, Class<T> type, Function<T, Mono<Void>> check) {
-            this.beans = beans;
-            this.type = type;
-            this.check = check;
-        }
-
-        /**
-         * Creates the check of the lock schema, which is skipped if the application takes no locks. It first repeats
-         * a setup that has failed.
-         */
-        static <B extends LockBackend> SchemaCheck<B> ofLocks(ConfigurableListableBeanFactory beans, Class<B> type) {
-            return new SchemaCheck<>(
-                    beans,
-                    type,
-                    backend -> LockUse.ofLocks(beans)
-                            ? beans.getBeanProvider(LockSchema.class)
-                                    .getIfAvailable(() -> new LockSchema(beans))
-                                    .prepare(SqlSchema.requireForLocks(backend))
-                            : Mono.empty());
-        }
-
-        @EventListener(ApplicationReadyEvent.class)
-        void check() {
-            for (String name : beans.getBeanNamesForType(type, false, false)) {
-                Object bean = beans.getSingleton(name);
-                if (type.isInstance(bean)) {
-                    await(check.apply(type.cast(bean)));
-                }
-            }
         }
     }
 

@@ -2,12 +2,12 @@ package io.reactivelock.spring.client;
 
 import io.reactivelock.shared.internal.framework.PropertyRules;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.StrippingBindHandler;
-import java.lang.reflect.Method;
 import java.util.Map;
+import java.util.Set;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
@@ -28,7 +28,7 @@ final class StoreProperties {
 
     static void rejectIgnored(ConfigurableListableBeanFactory beans, String name, LockBackend backend) {
         String store = STORES.get(backend.getClass().getSimpleName());
-        if (store == null || !isAutoConfigured(beans, name)) {
+        if (store == null || !LockUse.isAutoConfigured(beans, name)) {
             return;
         }
         Binder binder = StrippingBindHandler.binder(beans.getBean("environment", Environment.class));
@@ -41,12 +41,8 @@ final class StoreProperties {
         }
     }
 
-    private static boolean isAutoConfigured(ConfigurableListableBeanFactory beans, String name) {
-        Method factory = beans.containsBeanDefinition(name)
-                        && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
-                ? definition.getResolvedFactoryMethod()
-                : null;
-        return factory != null
-                && factory.getDeclaringClass().getName().matches("io\\.reactivelock\\..*AutoConfiguration(\\$.*)?");
+    static boolean isSql(LockBackend backend) {
+        return Set.of("postgresql", "mysql", "jdbc")
+                .contains(STORES.getOrDefault(backend.getClass().getSimpleName(), ""));
     }
 }

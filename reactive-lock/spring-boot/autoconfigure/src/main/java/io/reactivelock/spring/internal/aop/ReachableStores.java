@@ -69,7 +69,7 @@ final class ReachableStores {
 
     /** Stops at the library's own beans, through which every user of a lock reaches the lock store. */
     private List<String> dependenciesOf(String bean) {
-        if (ends.contains(bean) || isDocumentRepository(bean) || isOfStarter(bean)) {
+        if (ends.contains(bean) || isDocumentRepository(bean) || LockUse.isAutoConfigured(beans, bean)) {
             return List.of();
         }
         List<String> found = new ArrayList<>(List.of(beans.getDependenciesForBean(bean)));
@@ -106,7 +106,8 @@ final class ReachableStores {
         }
         return typeOf(bean).getName().contains("$MockitoMock$")
                 || (!beans.containsSingleton(bean) && beans.isFactoryBean(bean) && !isDocumentRepository(bean))
-                || (!isOfStarter(bean) && declaredBy(bean).stream().anyMatch(BeanFactory.class::isAssignableFrom));
+                || (!LockUse.isAutoConfigured(beans, bean)
+                        && declaredBy(bean).stream().anyMatch(BeanFactory.class::isAssignableFrom));
     }
 
     /** Returns whether a bean is a Spring Data repository on Redis or MongoDB whose entity has no {@code @Version}. */
@@ -167,10 +168,6 @@ final class ReachableStores {
             clients.merge(typeOf(each), isApi && !Collections.disjoint(from(each), stores), Boolean::logicalOr);
         }
         return clients;
-    }
-
-    private boolean isOfStarter(String bean) {
-        return LockUse.definer(beans, bean).matches("io\\.reactivelock\\.spring\\..*AutoConfiguration.*");
     }
 
     private Class<?> typeOf(String bean) {
