@@ -1,7 +1,7 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.jdbc.JdbcLockBackend;
-import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.PropertySetter;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -27,15 +27,11 @@ record JdbcLockProperties(
         @DefaultValue("false") boolean polling,
         @Nullable Integer sessions) {
     JdbcLockBackend configured(JdbcLockBackend backend) {
-        JdbcLockBackend claiming =
-                PropertyRule.apply("reactive-lock.jdbc.claim-time", claimTime, () -> backend.claimTime(claimTime));
-        JdbcLockBackend limited = PropertyRule.apply(
-                "reactive-lock.jdbc.reply-timeout", replyTimeout, () -> claiming.replyTimeout(replyTimeout));
-        JdbcLockBackend waking =
-                PropertyRule.apply("reactive-lock.jdbc.polling", polling, () -> limited.polling(polling));
-        Integer count = sessions;
-        return count == null
-                ? waking
-                : PropertyRule.apply("reactive-lock.jdbc.sessions", count, () -> waking.sessions(count));
+        return new PropertySetter<>("reactive-lock.jdbc.", backend)
+                .set("claim-time", claimTime, JdbcLockBackend::claimTime)
+                .set("reply-timeout", replyTimeout, JdbcLockBackend::replyTimeout)
+                .set("polling", polling, JdbcLockBackend::polling)
+                .set("sessions", sessions, JdbcLockBackend::sessions)
+                .result();
     }
 }

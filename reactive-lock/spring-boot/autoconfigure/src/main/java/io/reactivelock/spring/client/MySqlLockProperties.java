@@ -1,7 +1,7 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.mysql.MySqlLockBackend;
-import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.PropertySetter;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -23,10 +23,10 @@ record MySqlLockProperties(
         @DefaultValue("5s") Duration replyTimeout,
         @DefaultValue("false") boolean polling) {
     MySqlLockBackend configured(MySqlLockBackend backend) {
-        MySqlLockBackend claiming =
-                PropertyRule.apply("reactive-lock.mysql.claim-time", claimTime, () -> backend.claimTime(claimTime));
-        return PropertyRule.apply(
-                        "reactive-lock.mysql.reply-timeout", replyTimeout, () -> claiming.replyTimeout(replyTimeout))
-                .polling(polling);
+        return new PropertySetter<>("reactive-lock.mysql.", backend)
+                .set("claim-time", claimTime, MySqlLockBackend::claimTime)
+                .set("reply-timeout", replyTimeout, MySqlLockBackend::replyTimeout)
+                .set("polling", polling, MySqlLockBackend::polling)
+                .result();
     }
 }

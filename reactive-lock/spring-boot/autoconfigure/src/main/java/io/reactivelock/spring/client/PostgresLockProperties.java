@@ -1,7 +1,7 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.postgresql.PostgresLockBackend;
-import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.PropertySetter;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -21,9 +21,9 @@ record PostgresLockProperties(
         @DefaultValue("1s") Duration claimTime,
         @DefaultValue("5s") Duration replyTimeout) {
     PostgresLockBackend configured(PostgresLockBackend backend) {
-        PostgresLockBackend claiming = PropertyRule.apply(
-                "reactive-lock.postgresql.claim-time", claimTime, () -> backend.claimTime(claimTime));
-        return PropertyRule.apply(
-                "reactive-lock.postgresql.reply-timeout", replyTimeout, () -> claiming.replyTimeout(replyTimeout));
+        return new PropertySetter<>("reactive-lock.postgresql.", backend)
+                .set("claim-time", claimTime, PostgresLockBackend::claimTime)
+                .set("reply-timeout", replyTimeout, PostgresLockBackend::replyTimeout)
+                .result();
     }
 }

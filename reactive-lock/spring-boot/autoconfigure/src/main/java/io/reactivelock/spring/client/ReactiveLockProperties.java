@@ -3,6 +3,7 @@ package io.reactivelock.spring.client;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.PropertySetter;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -109,7 +110,18 @@ record ReactiveLockProperties(
         private static final String PREFIX = "reactive-lock.client.";
 
         LockClientOptions options() {
-            LockClientOptions options = withWaiting(withHandOff(withBackOff(LockClientOptions.defaults())));
+            LockClientOptions options = new PropertySetter<>(PREFIX, withBackOff(LockClientOptions.defaults()))
+                    .set(
+                            "local-hand-off-leases",
+                            localHandOffLeases,
+                            (all, leases) -> all.localHandOff(leases, all.localHandOffTime()))
+                    .set(
+                            "local-hand-off-time",
+                            localHandOffTime,
+                            (all, time) -> all.localHandOff(localHandOffLeases, time))
+                    .set("max-waiters", maxWaiters, LockClientOptions::maxWaiters)
+                    .set("dispose-timeout", disposeTimeout, LockClientOptions::disposeTimeout)
+                    .result();
             return suspendDetection ? options : options.withoutSuspendDetection();
         }
 
@@ -120,24 +132,6 @@ record ReactiveLockProperties(
                     PREFIX + (isMinSet ? "min-back-off" : "max-back-off"),
                     isMinSet ? minBackOff : maxBackOff,
                     () -> defaults.backOff(minBackOff, maxBackOff));
-        }
-
-        private LockClientOptions withHandOff(LockClientOptions options) {
-            LockClientOptions leases = PropertyRule.apply(
-                    PREFIX + "local-hand-off-leases",
-                    localHandOffLeases,
-                    () -> options.localHandOff(localHandOffLeases, options.localHandOffTime()));
-            return PropertyRule.apply(
-                    PREFIX + "local-hand-off-time",
-                    localHandOffTime,
-                    () -> leases.localHandOff(localHandOffLeases, localHandOffTime));
-        }
-
-        private LockClientOptions withWaiting(LockClientOptions options) {
-            LockClientOptions waiters =
-                    PropertyRule.apply(PREFIX + "max-waiters", maxWaiters, () -> options.maxWaiters(maxWaiters));
-            return PropertyRule.apply(
-                    PREFIX + "dispose-timeout", disposeTimeout, () -> waiters.disposeTimeout(disposeTimeout));
         }
     }
 

@@ -6,7 +6,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.client.ReactiveLockProperties.Redis;
 import io.reactivelock.spring.client.ReactiveLockProperties.Replicas;
 import io.reactivelock.spring.internal.LockStore;
-import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.PropertySetter;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.redis.LockRedisClient;
 import io.reactivelock.spring.internal.redis.LocksRedisUrl;
@@ -61,28 +61,20 @@ public final class RedisLockAutoConfiguration {
 
     private static RedisLockBackend configured(RedisLockBackend backend, ReactiveLockProperties properties) {
         Redis redis = properties.redis();
-        RedisLockBackend prefixed = PropertyRule.apply(
-                "reactive-lock.key-prefix", properties.keyPrefix(), () -> backend.keyPrefix(properties.keyPrefix()));
-        String legacy = redis.legacyKeyPrefix();
-        RedisLockBackend bridged = legacy == null || legacy.isEmpty()
-                ? prefixed
-                : PropertyRule.apply(
-                        "reactive-lock.redis.legacy-key-prefix", legacy, () -> prefixed.legacyKeyPrefix(legacy));
-        RedisLockBackend claiming = PropertyRule.apply(
-                "reactive-lock.redis.claim-time", redis.claimTime(), () -> bridged.claimTime(redis.claimTime()));
+        String legacy = "".equals(redis.legacyKeyPrefix()) ? null : redis.legacyKeyPrefix();
+        PropertySetter<RedisLockBackend> setter = new PropertySetter<>("reactive-lock.", backend)
+                .set("key-prefix", properties.keyPrefix(), RedisLockBackend::keyPrefix)
+                .set("redis.legacy-key-prefix", legacy, RedisLockBackend::legacyKeyPrefix)
+                .set("redis.claim-time", redis.claimTime(), RedisLockBackend::claimTime);
         Replicas replicas = properties.replicas();
         if (replicas.count() == 0) {
-            return claiming;
+            return setter.result();
         }
-        // Validate the count with a valid timeout first, so that an error names the right property.
-        PropertyRule.apply(
-                "reactive-lock.replicas.count",
-                replicas.count(),
-                () -> claiming.replicas(replicas.count(), Duration.ofSeconds(1)));
-        return PropertyRule.apply(
-                "reactive-lock.replicas.timeout",
-                replicas.timeout(),
-                () -> claiming.replicas(replicas.count(), replicas.timeout()));
+        // Set the count with a valid timeout first, so that an error names the right property.
+        return setter.set(
+                        "replicas.count", replicas.count(), (all, count) -> all.replicas(count, Duration.ofSeconds(1)))
+                .set("replicas.timeout", replicas.timeout(), (all, time) -> all.replicas(replicas.count(), time))
+                .result();
     }
 
     /** Backend for {@code reactive-lock.redis.url}. It creates and closes its own Redis clients. */

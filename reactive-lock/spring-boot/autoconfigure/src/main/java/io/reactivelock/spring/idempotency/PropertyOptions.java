@@ -1,9 +1,8 @@
 package io.reactivelock.spring.idempotency;
 
 import io.reactivelock.idempotency.IdempotencyOptions;
-import java.util.function.BiFunction;
+import io.reactivelock.spring.internal.PropertySetter;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
-import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
 /**
@@ -11,13 +10,12 @@ import org.springframework.util.unit.DataSize;
  * idempotency module.
  */
 final class PropertyOptions {
-    private IdempotencyOptions options = IdempotencyOptions.defaults();
 
     private PropertyOptions() {}
 
     /** @throws InvalidConfigurationPropertyValueException with the property and the rule that its value breaks */
     static IdempotencyOptions of(IdempotencyProperties given) {
-        return new PropertyOptions()
+        return new PropertySetter<>("reactive-lock.idempotency.", IdempotencyOptions.defaults())
                 .set("methods", given.methods(), IdempotencyOptions::methods)
                 .set("required", given.required(), IdempotencyOptions::required)
                 .set("consumer", given.consumer(), IdempotencyOptions::consumer)
@@ -32,18 +30,7 @@ final class PropertyOptions {
                 .set("max-running", given.maxRunning(), IdempotencyOptions::maxRunning)
                 .set("max-queue-time", given.maxQueueTime(), IdempotencyOptions::maxQueueTime)
                 .set("max-memory", given.maxMemory(), (all, size) -> all.maxMemory(bytes(size)))
-                .options;
-    }
-
-    private <T> PropertyOptions set(
-            String name, T value, BiFunction<IdempotencyOptions, T, IdempotencyOptions> setter) {
-        try {
-            options = setter.apply(options, value);
-            return this;
-        } catch (IllegalArgumentException e) {
-            throw new InvalidConfigurationPropertyValueException(
-                    "reactive-lock.idempotency." + name, value, StringUtils.capitalize(e.getMessage() + "."));
-        }
+                .result();
     }
 
     /** Clamps the size to an int, so that a huge value fails validation instead of overflowing to a valid one. */
