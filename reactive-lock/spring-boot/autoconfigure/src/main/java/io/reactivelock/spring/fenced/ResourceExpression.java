@@ -1,5 +1,6 @@
 package io.reactivelock.spring.fenced;
 
+import io.reactivelock.spring.internal.ArgumentAccessor;
 import io.reactivelock.spring.internal.NameValues;
 import java.util.Arrays;
 import java.util.Collection;
@@ -64,7 +65,9 @@ record ResourceExpression(String text, Value value, String method) {
 
     Collection<String> names(Object root, Map<String, @Nullable Object> variables) {
         SimpleEvaluationContext context = SimpleEvaluationContext.forPropertyAccessors(
-                        new MapPropertyAccessor(), DataBindingPropertyAccessor.forReadOnlyAccess())
+                        new ArgumentAccessor<>(
+                                Map.class, (map, name) -> map.containsKey(name), (map, name) -> map.get(name)),
+                        DataBindingPropertyAccessor.forReadOnlyAccess())
                 .withInstanceMethods()
                 .withTypeConverter(new NameValues())
                 .build();

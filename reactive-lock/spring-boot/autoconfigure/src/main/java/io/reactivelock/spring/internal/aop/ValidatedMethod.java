@@ -1,14 +1,14 @@
 package io.reactivelock.spring.internal.aop;
 
-import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Method;
+import java.util.List;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
-import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.validation.annotation.Validated;
@@ -54,7 +54,7 @@ record ValidatedMethod(LockedMethod locked, @Nullable ReactiveReturnType reactiv
         for (Advisor advisor : advisors) {
             if (advisor.getAdvice() instanceof MethodInterceptor advice && isValidation(advice.getClass())) {
                 try {
-                    advice.invoke(new StoppedCall(call, call.getArguments().clone()));
+                    advice.invoke(new StoppedCall(call));
                 } catch (Stopped valid) {
                     return;
                 }
@@ -77,38 +77,20 @@ record ValidatedMethod(LockedMethod locked, @Nullable ReactiveReturnType reactiv
     }
 
     /** A call that does not proceed. It has its own arguments, because the validation replaces reactive ones. */
-    private static final class StoppedCall implements MethodInvocation {
-        private final MethodInvocation call;
-        private final @Nullable Object[] arguments;
-
-        StoppedCall(MethodInvocation call, @Nullable Object[] arguments) {
-            this.call = call;
-            this.arguments = arguments;
+    private static final class StoppedCall extends ReflectiveMethodInvocation {
+        StoppedCall(ProxyMethodInvocation call) {
+            super(
+                    call.getProxy(),
+                    call.getThis(),
+                    call.getMethod(),
+                    call.getArguments().clone(),
+                    null,
+                    List.of());
         }
 
         @Override
         public Object proceed() {
             throw new Stopped();
-        }
-
-        @Override
-        public Method getMethod() {
-            return call.getMethod();
-        }
-
-        @Override
-        public @Nullable Object[] getArguments() {
-            return arguments;
-        }
-
-        @Override
-        public @Nullable Object getThis() {
-            return call.getThis();
-        }
-
-        @Override
-        public AccessibleObject getStaticPart() {
-            return call.getStaticPart();
         }
     }
 }
