@@ -23,7 +23,8 @@ import java.lang.annotation.Target;
  * is sent after the commit. An exception rolls the transaction back. A client that disconnects does not cancel the
  * handler.
  *
- * <p>Startup fails if the annotation would have no effect, or if the handler is also {@code @Locked}.
+ * <p>A lock that the handler takes, as with {@code @Locked}, lasts until the commit. Startup fails if the annotation
+ * would have no effect.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -1,15 +1,10 @@
 package io.reactivelock.spring.idempotency;
 
-import static org.springframework.core.annotation.MergedAnnotations.SearchStrategy.TYPE_HIERARCHY;
-
-import io.reactivelock.spring.Locked;
 import java.lang.reflect.AnnotatedElement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.web.bind.annotation.RequestMethod;
 import org.springframework.web.method.HandlerMethod;
 import org.springframework.web.reactive.result.method.RequestMappingInfo;
@@ -29,7 +24,7 @@ final class IdempotentHandlers {
      * Returns the paths of the annotated handler methods.
      *
      * @param methods the HTTP methods that the filter handles
-     * @throws IllegalStateException if an annotation would have no effect, or its handler could never run
+     * @throws IllegalStateException if an annotation would have no effect
      */
     static List<PathPattern> paths(ListableBeanFactory beans, Set<String> methods) {
         List<AnnotatedElement> unused = IdempotentBeans.annotated(beans);
@@ -41,7 +36,6 @@ final class IdempotentHandlers {
                 beans.getBeansOfType(RequestMappingInfoHandlerMapping.class).values()) {
             mapping.getHandlerMethods().forEach((info, handler) -> {
                 if (isIdempotent(handler) && accepts(info, methods)) {
-                    requireUnlocked(handler);
                     unused.removeIf(List.of(handler.getMethod(), handler.getBeanType())::contains);
                     paths.addAll(info.getPatternsCondition().getPatterns());
                 }
@@ -57,14 +51,5 @@ final class IdempotentHandlers {
     private static boolean accepts(RequestMappingInfo info, Set<String> methods) {
         Set<RequestMethod> mapped = info.getMethodsCondition().getMethods();
         return mapped.isEmpty() || mapped.stream().map(RequestMethod::name).anyMatch(methods::contains);
-    }
-
-    private static void requireUnlocked(HandlerMethod handler) {
-        if (Stream.of(handler.getMethod(), handler.getBeanType())
-                .anyMatch(place -> MergedAnnotations.from(place, TYPE_HIERARCHY).isPresent(Locked.class))) {
-            throw new IllegalStateException(handler + " is @Idempotent and @Locked, but the lock would be released"
-                    + " before the request commits; lock in its transaction with TransactionLock or SELECT FOR"
-                    + " UPDATE, or take the lock in a WebFilter");
-        }
     }
 }

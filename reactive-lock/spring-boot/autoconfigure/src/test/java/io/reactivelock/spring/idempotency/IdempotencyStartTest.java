@@ -13,7 +13,6 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.idempotency.IdempotencyOptions;
-import io.reactivelock.spring.Locked;
 import io.reactivelock.testservers.Ports;
 import java.util.List;
 import java.util.Map;
@@ -110,16 +109,6 @@ class IdempotencyStartTest {
         void pay() {}
     }
 
-    @RestController
-    static class WithLock {
-        @Idempotent
-        @Locked("payments")
-        @PostMapping("/payments")
-        Mono<Void> pay() {
-            return Mono.empty();
-        }
-    }
-
     @EnableAutoConfiguration
     static class Bare {
         @Bean
@@ -158,11 +147,10 @@ class IdempotencyStartTest {
     }
 
     @Test
-    @DisplayName("fails for an annotation without effect, and for a locked handler")
+    @DisplayName("fails for an annotation without effect")
     void rejectsAMisplacedAnnotation() {
         assertFails(runner.withBean(OnGet.class), "@Idempotent has no effect");
         assertFails(runner.withBean(OnService.class), "@Idempotent has no effect");
-        assertFails(runner.withBean(WithLock.class), "is @Idempotent and @Locked");
         new WebApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(IdempotencyAutoConfiguration.class))
                 .run(context -> assertThat(context).hasNotFailed())
