@@ -9,20 +9,26 @@ import io.reactivelock.command.process.Inbox;
 import io.reactivelock.command.store.FirstReplyWait;
 import io.reactivelock.command.terminal.ExitCode;
 import io.reactivelock.command.terminal.Terminal;
+import io.reactivelock.command.terminal.TimeText;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.locking.GrantRetry;
+import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.LockReporter;
 import io.reactivelock.shared.internal.Standby;
+import io.reactivelock.spi.ListedLock;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The steps of {@code rlock run}: acquire, advance the fence, run the program, release. A leader repeats them. */
 final class Job {
     private static final Duration RELEASE_TIME = Duration.ofSeconds(5);
+    private static final Duration HOLDER_CHECKS = Duration.ofSeconds(5);
     private static final Duration CAMPAIGN_PAUSE = Duration.ofSeconds(1);
 
     private final RunOptions options;
@@ -95,12 +101,12 @@ final class Job {
     /** Repeats the acquire above the fence if the store is behind it. (D4) */
     private Optional<Lease> acquireFenced() {
         return guard == null
-                ? acquire(options.request())
+                ? acquire(options.request(), options.tryOnce())
                 : acquireFenced(guard, GrantRetry.first(options.request(), guard.options()));
     }
 
     private Optional<Lease> acquireFenced(FencingGuard fence, GrantRetry grant) {
-        Optional<Lease> granted = acquire(grant.request());
+        Optional<Lease> granted = acquire(grant.request(), options.tryOnce());
         if (granted.isEmpty()) {
             return granted;
         }
@@ -117,8 +123,52 @@ final class Job {
         }
     }
 
-    private Optional<Lease> acquire(LockRequest request) {
-        if (options.tryOnce()) {
+    private Optional<Lease> acquire(LockRequest request, boolean tryOnce) {
+        if (!options.verbose()) {
+            return awaitGrant(request, tryOnce);
+        }
+        long start = System.nanoTime();
+        Mono<String> holders = holders();
+        String first = inbox.await(holders).orElse("");
+        Disposable changes = Flux.interval(HOLDER_CHECKS)
+                .onBackpressureDrop()
+                .concatMap(tick -> holders, 0)
+                .startWith(first)
+                .filter(line -> !line.isEmpty())
+                .distinctUntilChanged()
+                .subscribe(terminal::say);
+        try {
+            Optional<Lease> lease = awaitGrant(request, tryOnce);
+            String waited = TimeText.of(Duration.ofNanos(System.nanoTime() - start));
+            lease.ifPresent(got ->
+                    terminal.say("got " + lock + " with token " + got.token().value() + " after " + waited));
+            return lease;
+        } finally {
+            changes.dispose();
+        }
+    }
+
+    /** Returns a line that names the holders, or empty if the lock is free. */
+    private Mono<String> holders() {
+        LockOperations operations = LockOperations.create(stores.backend());
+        return FoundLock.named(operations, options.request().name())
+                .filter(found ->
+                        found.isPermits() == options.request().permits().isPresent())
+                .flatMapIterable(found -> found.lock().holds())
+                .take(ListedLock.SHOWN_WAITERS)
+                .concatMap(hold -> hold.isRevoked()
+                        ? Mono.just("a revoked holder")
+                        : operations
+                                .client(hold.holder())
+                                .singleOptional()
+                                .map(client -> LockText.nameOf(hold.holder(), client)))
+                .reduce((some, next) -> some + ", " + next)
+                .map(names -> lock + " is held by " + names)
+                .onErrorResume(e -> Mono.just("the holder of " + lock + " is unknown: " + stores.describe(e)));
+    }
+
+    private Optional<Lease> awaitGrant(LockRequest request, boolean tryOnce) {
+        if (tryOnce) {
             return inbox.await(locks.tryAcquire(request));
         }
         Mono<Lease> attempt = locks.acquire(request)

@@ -30,13 +30,17 @@ final class LockText {
         this.operations = operations;
     }
 
+    /** Returns the client of a holder or waiter in words, or else the holder's id. */
+    static String nameOf(Holder holder, Optional<ClientInfo> client) {
+        return client.map(info -> Terminal.safe(info.toString())).orElseGet(holder::toString);
+    }
+
     String holderOf(ListedHold hold) {
         return hold.isRevoked() ? "(revoked)" : nameOf(hold.holder());
     }
 
-    /** Returns the client of a holder or waiter in words, or else the holder's id. */
     private String nameOf(Holder holder) {
-        return client(holder).map(info -> Terminal.safe(info.toString())).orElseGet(holder::toString);
+        return nameOf(holder, client(holder));
     }
 
     /** Returns all holders in a few words. */

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 /** The entry point of {@code rlock}: finds the command, runs it, and turns its failure into an exit code. */
 public final class Main {
     static final Option JSON = Option.flag("--json", "prints results as JSON");
-    static final Option VERBOSE = Option.flag("--verbose", "prints the drivers' warnings");
+    static final Option VERBOSE =
+            Option.flag("--verbose", "names the holder of a wait, and prints the drivers' warnings");
 
     private static final Option HELP = Option.flag("--help", "prints this help").or("-h");
     private static final Option VERSION = Option.flag("--version", "prints the version");

@@ -29,6 +29,7 @@ record RunOptions(
         boolean waitsForever,
         boolean leader,
         boolean endsLeftovers,
+        boolean verbose,
         int busyCode,
         Duration grace,
         @Nullable Duration max) {
@@ -91,6 +92,7 @@ record RunOptions(
                 !tryOnce && wait.isEmpty(),
                 arguments.has(LEADER),
                 arguments.has(END_LEFTOVERS),
+                arguments.has(Main.VERBOSE),
                 arguments.number(BUSY_CODE, 0, 255).orElse(ExitCode.BUSY),
                 grace,
                 arguments.duration(MAX).orElse(null));

@@ -37,8 +37,8 @@ final class Call {
     /** Starts {@code run} without signal handlers, so that several calls can share this JVM. */
     static Call run(String store, List<String> words) {
         Call call = new Call();
-        List<Option> known =
-                Stream.concat(RunOptions.ALL.stream(), Stream.of(Stores.FENCE)).toList();
+        List<Option> known = Stream.concat(RunOptions.ALL.stream(), Stream.of(Stores.FENCE, Main.VERBOSE))
+                .toList();
         Arguments arguments = new Arguments(words.subList(1, words.size()), known, true);
         return call.start(Map.of("RLOCK_STORE", store), terminal -> {
             Stores stores = new Stores(arguments, terminal.environment());

@@ -170,6 +170,20 @@ class RunTest {
     }
 
     @Test
+    @DisplayName("with --verbose, names the holder of a wait")
+    void namesTheHolderDuringAVerboseWait() throws IOException {
+        Call first = Call.run(scene.run(OBEDIENT));
+        scene.awaitStart();
+        Call second = Call.run(scene.run("true", "--verbose"));
+
+        waitUntil("the holder", () -> second.err().contains("is held by rlock sh on "));
+
+        scene.stop();
+        assertThat(List.of(first.code(), second.code())).containsOnly(0);
+        assertThat(second.err()).contains("got lock '" + scene.name + "' with token");
+    }
+
+    @Test
     @DisplayName("with --max, sends TERM, leaves the grace, and returns 124")
     void endsTheProgramAtItsTimeLimit() {
         String script = "trap 'sleep 0.3; echo clean >log; exit 0' TERM; while :; do sleep 0.1; done";

@@ -4,13 +4,14 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockObserver;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
@@ -32,6 +33,7 @@ final class LockActivity implements LockObserver {
     private final Map<Lease, Long> held = new ConcurrentHashMap<>();
 
     private final Map<String, Integer> waiting = new ConcurrentHashMap<>();
+    private final AtomicLong waitingCount = new AtomicLong();
     private final Map<String, GroupActivity> groups = new ConcurrentHashMap<>();
 
     private final Map<String, ObservedJob> jobs = new ConcurrentHashMap<>();
@@ -55,7 +57,10 @@ final class LockActivity implements LockObserver {
             long cancelled,
             long failed,
             long released,
-            long lost) {}
+            long lost,
+            @Nullable Instant lastAcquired,
+            @Nullable Instant lastBusy,
+            @Nullable Duration lastHeldFor) {}
 
     /**
      * @param clock used only to read the time
@@ -109,7 +114,7 @@ final class LockActivity implements LockObserver {
     }
 
     long waitingCount() {
-        return waiting.values().stream().mapToLong(count -> Math.max(0, count)).sum();
+        return Math.max(0, waitingCount.get());
     }
 
     @Override
@@ -126,6 +131,7 @@ final class LockActivity implements LockObserver {
     /** Another thread may report the end of a wait before its start, so a count can be negative for a moment. */
     private void count(Acquire acquire, int change) {
         waiting.merge(acquire.name(), change, (before, more) -> before + more == 0 ? null : before + more);
+        waitingCount.addAndGet(change);
     }
 
     @Override
@@ -135,25 +141,25 @@ final class LockActivity implements LockObserver {
         if (!lease.isValid()) {
             held.remove(lease); // its loss may have been reported before this grant
         }
-        group(acquire.group()).ifPresent(group -> group.acquired.increment());
+        group(acquire.group()).ifPresent(group -> group.acquired(wallClock()));
     }
 
     @Override
     public void acquireEnded(Acquire acquire, AcquireEnd end, @Nullable Throwable error) {
         stopsWaiting(acquire);
-        group(acquire.group()).ifPresent(group -> group.ended.merge(end, 1L, Long::sum));
+        group(acquire.group()).ifPresent(group -> group.ended(end, wallClock()));
     }
 
     @Override
     public void leaseReleased(Lease lease, Duration time) {
         held.remove(lease);
-        group(lease.group()).ifPresent(group -> group.released.increment());
+        group(lease.group()).ifPresent(group -> group.released(time));
     }
 
     @Override
     public void leaseLost(Lease lease, LeaseLoss loss, Duration time) {
         held.remove(lease);
-        group(lease.group()).ifPresent(group -> group.lost.increment());
+        group(lease.group()).ifPresent(group -> group.lost(time));
     }
 
     private Optional<GroupActivity> group(String name) {
@@ -167,23 +173,65 @@ final class LockActivity implements LockObserver {
         return clock.now(TimeUnit.NANOSECONDS);
     }
 
-    /** The totals of one lock group. */
-    private static final class GroupActivity {
-        private final LongAdder acquired = new LongAdder();
-        private final LongAdder released = new LongAdder();
-        private final LongAdder lost = new LongAdder();
-        private final Map<AcquireEnd, Long> ended = new ConcurrentHashMap<>();
+    private Instant wallClock() {
+        return Instant.ofEpochMilli(clock.now(TimeUnit.MILLISECONDS));
+    }
 
-        GroupSummary summary(String group) {
+    /** Statistics of one lock group. */
+    private static final class GroupActivity {
+        /** All fields are guarded by {@code this}. */
+        private long acquired;
+
+        private long busy;
+        private long timedOut;
+        private long cancelled;
+        private long failed;
+        private long released;
+        private long lost;
+        private @Nullable Instant lastAcquired;
+        private @Nullable Instant lastBusy;
+        private @Nullable Duration lastHeldFor;
+
+        synchronized void acquired(Instant now) {
+            acquired++;
+            lastAcquired = now;
+        }
+
+        synchronized void ended(AcquireEnd end, Instant now) {
+            switch (end) {
+                case BUSY -> {
+                    busy++;
+                    lastBusy = now;
+                }
+                case TIMED_OUT -> timedOut++;
+                case CANCELLED -> cancelled++;
+                case FAILED -> failed++;
+            }
+        }
+
+        synchronized void released(Duration held) {
+            released++;
+            lastHeldFor = held;
+        }
+
+        synchronized void lost(Duration held) {
+            lost++;
+            lastHeldFor = held;
+        }
+
+        synchronized GroupSummary summary(String group) {
             return new GroupSummary(
                     group,
-                    acquired.sum(),
-                    ended.getOrDefault(AcquireEnd.BUSY, 0L),
-                    ended.getOrDefault(AcquireEnd.TIMED_OUT, 0L),
-                    ended.getOrDefault(AcquireEnd.CANCELLED, 0L),
-                    ended.getOrDefault(AcquireEnd.FAILED, 0L),
-                    released.sum(),
-                    lost.sum());
+                    acquired,
+                    busy,
+                    timedOut,
+                    cancelled,
+                    failed,
+                    released,
+                    lost,
+                    lastAcquired,
+                    lastBusy,
+                    lastHeldFor);
         }
     }
 

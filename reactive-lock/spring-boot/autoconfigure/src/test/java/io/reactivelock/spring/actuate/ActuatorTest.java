@@ -11,6 +11,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.net.URI;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -211,6 +212,8 @@ class ActuatorTest {
         JsonNode group = element(json("/locks").required("groups"), "group", "nightly");
         assertThat(group.required("acquired").asInt()).isOne();
         assertThat(group.required("busy").asInt()).isOne();
+        assertThat(Instant.parse(group.required("lastBusy").asString())).isAfter("2026-01-01T00:00:00Z");
+        assertThat(Duration.parse(group.required("lastHeldFor").asString())).isPositive();
         assertThat(timed("reactive.lock.acquire?tag=lock:nightly&tag=outcome:busy"))
                 .isOne();
         assertThat(timed("reactive.lock.hold?tag=lock:nightly")).isOne();

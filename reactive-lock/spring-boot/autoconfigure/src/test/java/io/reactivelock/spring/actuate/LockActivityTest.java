@@ -12,6 +12,7 @@ import io.reactivelock.LockObserver.AcquireEnd;
 import io.reactivelock.LockRequest;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
@@ -119,9 +120,10 @@ class LockActivityTest {
 
     /** Three instances start the job at about the same time; one of them runs it. */
     @Test
-    void reportsPerInstanceWhetherAJobRan() {
+    void reportsPerInstanceWhetherAJobRanAndHowLongItTook() {
         List<LockActivity> instances = List.of(new LockActivity(time), new LockActivity(time), new LockActivity(time));
         List<LockClient> clients = instances.stream().map(this::client).toList();
+        time.advanceTimeBy(Duration.ofHours(2));
         for (LockClient client : clients) {
             client.tryAcquire(JOB).subscribe(leases::add);
             time.advanceTime();
@@ -135,10 +137,14 @@ class LockActivityTest {
         assertThat(ran.group()).isEqualTo("nightly");
         assertThat(ran.acquired()).isOne();
         assertThat(ran.busy()).isZero();
+        assertThat(ran.lastAcquired()).isEqualTo(Instant.EPOCH.plus(Duration.ofHours(2)));
+        assertThat(ran.lastHeldFor()).isEqualTo(ofSeconds(4));
         for (LockActivity other : instances.subList(1, 3)) {
             LockActivity.GroupSummary skipped = other.groups().get(0);
             assertThat(skipped.acquired()).isZero();
             assertThat(skipped.busy()).isOne();
+            assertThat(skipped.lastBusy()).isEqualTo(Instant.EPOCH.plus(Duration.ofHours(2)));
+            assertThat(skipped.lastHeldFor()).isNull();
         }
     }
 
