@@ -5,8 +5,6 @@ import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.operate.page.LockPageServer;
 import io.reactivelock.redis.RedisLockBackend;
 import java.io.InputStream;
-import java.net.InetSocketAddress;
-import java.util.List;
 
 class Main {
     public static void main(String[] arguments) throws Exception {
@@ -14,8 +12,7 @@ class Main {
         LockClient locks = LockClient.create(backend);
         locks.connect().block(); // a cold JVM can take longer than a request may
         LockOperations operations = LockOperations.create(backend);
-        InetSocketAddress address = new InetSocketAddress("127.0.0.1", 0);
-        try (LockPageServer server = LockPageServer.start(LockPage.create(operations, "Redis"), address, List.of());
+        try (LockPageServer server = LockPageServer.start(LockPage.create(operations, "Redis"));
                 InputStream page = server.uri().toURL().openStream()) {
             System.out.println("the page has " + page.readAllBytes().length + " bytes");
         }

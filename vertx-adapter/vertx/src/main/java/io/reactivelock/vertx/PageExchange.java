@@ -11,6 +11,8 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscription;
+import reactor.core.publisher.BaseSubscriber;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -81,7 +83,12 @@ final class PageExchange {
         }
         response.setStatusCode(reply.status());
         reply.headers().forEach(response::putHeader);
-        var _ = response.end(reply.body()); // a failure means that the browser has left
+        if (reply.isStream()) {
+            response.setChunked(true);
+            reply.stream().subscribe(new Updates());
+        } else {
+            var _ = response.end(reply.body()); // a failure means that the browser has left
+        }
     }
 
     private void fail(Throwable failure) {
@@ -102,5 +109,41 @@ final class PageExchange {
     /** The browser may have left, or a timeout handler may have answered. */
     private boolean isOver() {
         return response.closed() || response.ended();
+    }
+
+    /**
+     * A subscriber that requests the next update when the last one has left, so that none queues up. The next update
+     * also finds a closed connection, because the response's only close handler may be in use by Vert.x Web.
+     */
+    private final class Updates extends BaseSubscriber<String> {
+        @Override
+        protected void hookOnSubscribe(Subscription subscription) {
+            request(1);
+        }
+
+        @Override
+        protected void hookOnNext(String update) {
+            context.runOnContext(now -> {
+                if (isOver()) {
+                    dispose();
+                } else {
+                    response.write(update).onSuccess(sent -> request(1)).onFailure(gone -> dispose());
+                }
+            });
+        }
+
+        @Override
+        protected void hookOnComplete() {
+            context.runOnContext(now -> {
+                if (!isOver()) {
+                    var _ = response.end();
+                }
+            });
+        }
+
+        @Override
+        protected void hookOnError(Throwable failure) {
+            fail(failure);
+        }
     }
 }

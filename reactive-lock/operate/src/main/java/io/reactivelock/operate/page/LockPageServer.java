@@ -3,7 +3,6 @@ package io.reactivelock.operate.page;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,13 +13,10 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -30,13 +26,20 @@ import reactor.core.publisher.Mono;
  * client that reaches its port can read the lock names. Keep it on the loopback address, and reach it through a tunnel.
  *
  * <p>The server answers only to IP addresses, to {@code localhost}, to the host name of its address, and to the names
- * that you add. Another site therefore cannot read it by pointing its own name at this machine. It drops a request
- * after 40 s. Thread-safe.
+ * that you add. Another site therefore cannot read it by pointing its own name at this machine. It has at most 48
+ * workers and 32 streams; further browsers poll. It drops a request after 40 s. Thread-safe.
  */
 public final class LockPageServer implements AutoCloseable {
+    static final int MAX_STREAMS = 32;
     static final String KEY_HEADER = "X-Lock-Page-Key";
 
+    private static final int THREADS = MAX_STREAMS + 16;
     private static final Duration REQUEST_TIME = Duration.ofSeconds(40);
+
+    /** Ends a stream within the time of a request. The browser then connects again. */
+    private static final int EVENTS_PER_STREAM = 30;
+
+    private static final int CHUNKED = 0;
     private static final int NO_BODY = -1;
     private static final int KEY_BYTES = 16;
     private static final Pattern HOST_NAME = Pattern.compile("[\\w.-]{1,253}");
@@ -47,7 +50,8 @@ public final class LockPageServer implements AutoCloseable {
     private final PageViewer reader;
     private final String key;
     private final Pattern ownHosts;
-    private final ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
+    private final Semaphore streams = new Semaphore(MAX_STREAMS);
+    private final ServerThreads workers;
     private final HttpServer server;
     private final URI uri;
 
@@ -82,12 +86,24 @@ public final class LockPageServer implements AutoCloseable {
         ownHosts = Pattern.compile(
                 "(localhost|\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]|" + names + ")(:\\d{1,5})?",
                 Pattern.CASE_INSENSITIVE);
+        workers = new ServerThreads(THREADS, requestTime);
         server = HttpServer.create(address, 0);
         uri = URI.create("http://" + host(address.getAddress()) + ":"
                 + server.getAddress().getPort() + "/" + (operator == null ? "" : "#key=" + key));
-        server.setExecutor(request -> runWithin(requestTime, request));
+        server.setExecutor(workers);
         server.createContext("/", this::handle);
         server.start();
+    }
+
+    /**
+     * Starts a read-only server on a free port of the loopback address.
+     *
+     * @param page the page
+     * @return the running server
+     * @throws IOException if no port is free
+     */
+    public static LockPageServer start(LockPage page) throws IOException {
+        return start(page, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     }
 
     /**
@@ -95,7 +111,19 @@ public final class LockPageServer implements AutoCloseable {
      *
      * @param page the page
      * @param address the address to listen on; port 0 takes a free port
-     * @param hosts further names to answer to, without ports, for a proxy that keeps the browser's {@code Host}
+     * @return the running server
+     * @throws IOException if the address cannot be bound
+     */
+    public static LockPageServer start(LockPage page, InetSocketAddress address) throws IOException {
+        return start(page, address, List.of());
+    }
+
+    /**
+     * Starts a read-only server behind a proxy that keeps the browser's {@code Host}.
+     *
+     * @param page the page
+     * @param address the address to listen on; port 0 takes a free port
+     * @param hosts further names to answer to, without ports
      * @return the running server
      * @throws IOException if the address cannot be bound
      */
@@ -110,8 +138,22 @@ public final class LockPageServer implements AutoCloseable {
      *
      * @param page the page
      * @param address the address to listen on; port 0 takes a free port
+     * @param operator the name under which revocations are logged; see {@link PageViewer#revokingAs}
+     * @return the running server
+     * @throws IOException if the address cannot be bound
+     */
+    public static LockPageServer startRevoking(LockPage page, InetSocketAddress address, String operator)
+            throws IOException {
+        return startRevoking(page, address, operator, List.of());
+    }
+
+    /**
+     * Starts a server that revokes, behind a proxy that keeps the browser's {@code Host}.
+     *
+     * @param page the page
+     * @param address the address to listen on; port 0 takes a free port
      * @param operator the name under which revocations are logged
-     * @param hosts further names to answer to, without ports, for a proxy that keeps the browser's {@code Host}
+     * @param hosts further names to answer to, without ports
      * @return the running server
      * @throws IOException if the address cannot be bound
      */
@@ -132,27 +174,25 @@ public final class LockPageServer implements AutoCloseable {
     @Override
     public void close() {
         server.stop(0);
-        workers.shutdownNow();
+        workers.close();
     }
 
-    /** The JDK's server reads and writes without a timeout. An interrupt closes a stalled client's connection. */
-    private void runWithin(Duration limit, Runnable request) {
-        Future<?> running = workers.submit(request);
-        CompletableFuture.delayedExecutor(limit.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
-                .execute(() -> running.cancel(true));
-    }
-
-    /** Waits for the reply, because the JDK's server forgets a broken connection only if its handler throws. */
     private void handle(HttpExchange http) throws IOException {
-        CompletableFuture<PageReply> reply = reply(http).toFuture();
-        try {
-            send(http, reply.get());
-        } catch (ExecutionException e) {
-            throw new IOException("the page has failed", e);
-        } catch (InterruptedException e) {
-            reply.cancel(false);
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the request took too long, or the server has closed");
+        PageReply reply;
+        try (WorkerSubscriber<PageReply> replies =
+                WorkerSubscriber.of(reply(http).flux())) {
+            reply = replies.next().orElseThrow();
+        }
+        if (!reply.isStream()) {
+            send(http, reply);
+        } else if (streams.tryAcquire()) {
+            try {
+                send(http, reply);
+            } finally {
+                streams.release();
+            }
+        } else {
+            send(http, PageReply.error(503, "the server has at most " + MAX_STREAMS + " streams; poll"));
         }
     }
 
@@ -163,10 +203,17 @@ public final class LockPageServer implements AutoCloseable {
             return;
         }
         byte[] body = reply.body().getBytes(StandardCharsets.UTF_8);
-        http.sendResponseHeaders(reply.status(), body.length);
-        try (OutputStream out = http.getResponseBody()) {
-            out.write(body);
+        http.sendResponseHeaders(reply.status(), reply.isStream() ? CHUNKED : body.length);
+        OutputStream out = http.getResponseBody();
+        out.write(body);
+        try (WorkerSubscriber<String> events =
+                WorkerSubscriber.of(reply.stream().take(EVENTS_PER_STREAM))) {
+            for (Optional<String> event = events.next(); event.isPresent(); event = events.next()) {
+                out.write(event.get().getBytes(StandardCharsets.UTF_8));
+                out.flush();
+            }
         }
+        out.close();
     }
 
     private Mono<PageReply> reply(HttpExchange http) throws IOException {

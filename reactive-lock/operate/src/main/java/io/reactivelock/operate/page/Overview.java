@@ -145,6 +145,7 @@ final class Overview {
         return new PageJson()
                 .put("figures", shown.figures(now))
                 .put("pass", shown.equals(current) ? null : current.figures(now))
+                .put("groups", viewer.hidesSome() ? null : shown.groups(now))
                 .put(
                         "rows",
                         table == null

@@ -65,7 +65,7 @@ public final class PageViewer {
 
     /**
      * Returns this viewer with some lock names masked. It cannot find, look up or revoke these locks. It also sees no
-     * reasons or error details, because they can quote any name.
+     * groups, reasons or error details, because they can quote any name.
      *
      * @param hidden true for a name to mask; runs on a driver's thread, and must not block
      * @return the new viewer

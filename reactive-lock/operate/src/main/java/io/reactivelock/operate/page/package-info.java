@@ -4,7 +4,7 @@
  * <pre>{@code
  * LockPageServer serve() throws IOException {
  *     LockPage page = LockPage.create(LockOperations.create(backend).guard(guard), "Redis at locks-1");
- *     LockPageServer server = LockPageServer.start(page, new InetSocketAddress("localhost", 8410), List.of());
+ *     LockPageServer server = LockPageServer.start(page);
  *     System.out.println(server.uri());
  *     return server;
  * }

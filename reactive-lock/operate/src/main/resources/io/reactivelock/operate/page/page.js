@@ -7,6 +7,7 @@ const PARTS = {
   events: 'The recent events cannot be read.'};
 
 let overview = null;
+let transport = 'Connecting';
 let connectionFailure = null;
 let search = null;
 
@@ -96,6 +97,16 @@ function showEvents() {
   fill(at('events'), overview.events?.length ? make('ol', '', overview.events.map(entry)) : make('p', 'note', reason));
 }
 
+function showGroups() {
+  const groups = overview.groups ?? [];
+  at('grouping').hidden = !groups.some(group => group.name !== undefined);
+  fill(at('groups'), groups.map(group => make('tr', '',
+    make('td', '', group.name === undefined ? make('span', 'quiet', 'Others') : named(group.name)),
+    make('td', 'number', number(group.held)),
+    make('td', 'number', group.waiting ? number(group.waiting) : '–'),
+    make('td', 'number', duration(group.longest)))));
+}
+
 function showProblems() {
   const problems = connectionFailure ? [['The page is not live.', connectionFailure]] : [
     ...(overview?.problems ?? []).map(problem => [PARTS[problem.part], problem.message]),
@@ -103,7 +114,7 @@ function showProblems() {
     ['The chosen lock cannot be read.', chosen?.failure]].filter(([, message]) => message);
   fill(at('problems'), problems.map(([what, why]) => make('p', '', make('b', '', what), ' ', untrusted(why))));
   const storeFails = overview?.problems.length > 0;
-  fill(at('live'), connectionFailure ? 'Offline' : storeFails ? 'Store fails' : overview ? 'Live' : 'Connecting');
+  fill(at('live'), connectionFailure ? 'Offline' : storeFails ? 'Store fails' : transport);
   at('live').className = connectionFailure || storeFails ? 'stop' : overview ? 'good' : '';
   at('page').classList.toggle('stale', Boolean(connectionFailure || (overview && failing('list', 'rows'))));
 }
@@ -116,6 +127,7 @@ function render() {
   showFigures();
   showTable();
   showEvents();
+  showGroups();
   showFreeing();
   fill(at('rights'), overview.operator === undefined ? 'Read-only' : untrusted(overview.operator));
   at('rights').hidden = false;
@@ -213,9 +225,9 @@ function start() {
   at('page').hidden = false;
   const kind = ['lock', 'permits'].find(each => fragment.get(each));
   choose(kind ? {kind, name: fragment.get(kind)} : null);
-  follow(update => {
+  follow((update, by) => {
     const first = !overview;
-    [overview, connectionFailure] = [update, null];
+    [overview, transport, connectionFailure] = [update, by, null];
     if (first) startSearch();
     render();
   }, failure => {

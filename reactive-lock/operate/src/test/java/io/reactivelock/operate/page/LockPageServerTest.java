@@ -25,10 +25,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("The page's server")
 class LockPageServerTest {
     private static final InetSocketAddress LOOPBACK = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    private static final String STREAM =
+            "GET /?updates=1 HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n";
 
     private final InMemoryLockBackend backend = InMemoryLockBackend.create();
     private final FencingToken grant = PageScene.hold(backend, "job", Permits.LOCK);
@@ -43,9 +46,9 @@ class LockPageServerTest {
     }
 
     @Test
-    @DisplayName("is read-only without an operator")
-    void isReadOnlyWithoutAnOperator() throws IOException {
-        server = LockPageServer.start(page, LOOPBACK, List.of());
+    @DisplayName("is read-only on the loopback address by default")
+    void isReadOnlyOnLoopbackByDefault() throws IOException {
+        server = LockPageServer.start(page);
         assertThat(InetAddress.getByName(server.uri().getHost()).isLoopbackAddress())
                 .isTrue();
         assertThat(server.uri()).hasNoFragment();
@@ -57,9 +60,9 @@ class LockPageServerTest {
     @Test
     @DisplayName("revokes only with its own key")
     void revokesOnlyWithItsOwnKey() throws IOException {
-        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller", List.of());
+        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller");
         String body = PageScene.revocation("job", grant);
-        try (LockPageServer other = LockPageServer.startRevoking(page, LOOPBACK, "m.keller", List.of())) {
+        try (LockPageServer other = LockPageServer.startRevoking(page, LOOPBACK, "m.keller")) {
             assertThat(post(key(other), body)).isEqualTo(403);
         }
         assertThat(post("", body)).isEqualTo(403);
@@ -72,7 +75,7 @@ class LockPageServerTest {
     @Test
     @DisplayName("refuses foreign host names, other paths and large bodies")
     void refusesForeignHostsOtherPathsAndLargeBodies() throws IOException {
-        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller", List.of());
+        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller");
         for (String host : List.of("other.example", "localhost.other.example", "127.0.0.1.other.example:80", "")) {
             assertThat(status(send("GET /?view=overview HTTP/1.1\r\nHost: " + host + "\r\n\r\n")))
                     .as(host)
@@ -97,6 +100,39 @@ class LockPageServerTest {
     }
 
     @Test
+    @DisplayName("limits its streams, serves other requests meanwhile, and frees the place of a closed stream")
+    void limitsConcurrentStreams() throws IOException {
+        server = LockPageServer.start(page);
+        for (int i = 0; i < LockPageServer.MAX_STREAMS; i++) {
+            assertThat(status(send(STREAM))).isEqualTo(200);
+        }
+        assertThat(status(send(STREAM))).isEqualTo(503);
+        assertThat(status(send("GET /?view=overview HTTP/1.1\r\nHost: localhost\r\n\r\n")))
+                .isEqualTo(200);
+
+        closeSockets();
+        eventually(() -> assertThat(status(send(STREAM))).isEqualTo(200));
+    }
+
+    @Test
+    @DisplayName("ends a stream cleanly before the time of a request is over")
+    void endsAStreamBeforeTheRequestTimesOut() throws IOException {
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        LockPage virtual = LockPage.create(LockOperations.create(backend).scheduler(time), "memory");
+        server = new LockPageServer(virtual, LOOPBACK, null, List.of(), PATIENCE);
+        BufferedReader lines =
+                new BufferedReader(new InputStreamReader(send(STREAM).getInputStream(), UTF_8));
+        int events = 0;
+        for (String line = lines.readLine(); !line.equals("0"); line = lines.readLine()) {
+            if (line.startsWith("data:")) {
+                events++;
+                time.advanceTimeBy(Duration.ofMillis(events < 5 ? 200 : 1000));
+            }
+        }
+        assertThat(events).isEqualTo(30);
+    }
+
+    @Test
     @DisplayName("drops a client that stalls in its request")
     void dropsAStalledClient() throws IOException {
         server = new LockPageServer(page, LOOPBACK, null, List.of(), Duration.ofMillis(100));
@@ -105,36 +141,26 @@ class LockPageServerTest {
     }
 
     @Test
-    @DisplayName("serves other clients while many stall")
-    void servesOthersWhileClientsStall() throws IOException {
-        server = new LockPageServer(page, LOOPBACK, null, List.of(), PATIENCE.multipliedBy(2));
-        for (int i = 0; i < 50; i++) {
-            send("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n");
-        }
-        assertThat(status(send("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"))).isEqualTo(200);
-    }
-
-    @Test
-    @DisplayName("ends its connections and threads when it closes")
-    void endsItsConnectionsAndThreadsOnClose() throws IOException {
+    @DisplayName("ends its streams and threads when it closes")
+    void endsItsStreamsAndThreadsOnClose() throws IOException {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        server = LockPageServer.start(page, LOOPBACK, List.of());
-        Socket open = send("GET /?view=overview HTTP/1.1\r\nHost: localhost\r\n\r\n");
-        assertThat(status(open)).isEqualTo(200);
-        assertThat(threadsSince(before)).contains("HTTP-Dispatcher");
+        server = LockPageServer.start(page);
+        Socket stream = send(STREAM);
+        assertThat(status(stream)).isEqualTo(200);
+        assertThat(threadsSince(before)).contains(ServerThreads.NAME, "HTTP-Dispatcher");
 
         server.close();
 
-        assertThat(new String(open.getInputStream().readAllBytes(), UTF_8)).doesNotContain("error");
+        assertThat(new String(stream.getInputStream().readAllBytes(), UTF_8)).doesNotContain("error");
         eventually(() -> assertThat(threadsSince(before)).isEmpty());
     }
 
-    /** Returns the new dispatcher and timers of the JDK's server. */
+    /** Returns the new workers, and the dispatcher and timers of the JDK's server. */
     private static Stream<String> threadsSince(Set<Thread> before) {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> !before.contains(thread))
                 .map(Thread::getName)
-                .filter(name -> name.matches("HTTP-Dispatcher|server-timer.?|.*-timeout-task"));
+                .filter(name -> name.matches(ServerThreads.NAME + "|HTTP-Dispatcher|server-timer.?|.*-timeout-task"));
     }
 
     private static String key(LockPageServer server) {

@@ -15,6 +15,7 @@ import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testservers.RedisServer;
 import java.time.Duration;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -25,9 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Asserts sizes and counts with 50,000 locks, or a million with {@code -Dreactivelock.long=true}. It only prints the
@@ -146,10 +146,12 @@ class MillionLocksTest {
     }
 
     private Flux<JsonNode> updates() {
-        return Mono.fromSupplier(() -> read("view=overview"))
-                .subscribeOn(Schedulers.boundedElastic())
-                .repeatWhen(polls -> polls.delayElements(Duration.ofMillis(200)))
-                .doOnNext(update -> bytes.accept(update.toString().length()))
+        PageRequest request = new PageRequest("GET", null, Map.of("Accept", "text/event-stream")::get, "");
+        return page.respond(request, PageViewer.readOnly())
+                .flatMapMany(PageReply::stream)
+                .repeat()
+                .doOnNext(event -> bytes.accept(event.length()))
+                .map(event -> JsonMapper.shared().readTree(event.substring("data:".length())))
                 .doOnNext(update -> assertThat(update.get("problems")).isEmpty());
     }
 

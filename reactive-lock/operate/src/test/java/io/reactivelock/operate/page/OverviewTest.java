@@ -1,5 +1,6 @@
 package io.reactivelock.operate.page;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;
@@ -11,6 +12,7 @@ import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockReporter;
 import io.reactivelock.shared.internal.Shares;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.test.StepVerifier;
 import tools.jackson.databind.JsonNode;
 
 @DisplayName("The page's overview")
@@ -51,6 +54,7 @@ class OverviewTest extends PageScene {
         assertThat(overview.at("/figures/held").asInt()).isEqualTo(4);
         assertThat(overview.at("/figures/waiting").asInt()).isEqualTo(3);
         assertThat(overview.at("/figures/longest").asInt()).isEqualTo(17_000);
+        assertThat(each(overview.get("groups"), "name")).containsExactly("order", "job");
     }
 
     @Test
@@ -75,7 +79,7 @@ class OverviewTest extends PageScene {
     }
 
     @Test
-    @DisplayName("stays small with thousands of locks, and keeps a row for the oldest lock")
+    @DisplayName("stays small with thousands of locks and groups, and keeps a row for the oldest lock")
     void staysSmallWithThousandsOfLocks() {
         hold("z:oldest");
         seconds(1);
@@ -87,6 +91,7 @@ class OverviewTest extends PageScene {
         JsonNode overview = overview(READER, 2);
 
         assertThat(each(overview.get("rows"), "name")).hasSize(Ranking.ROWS).contains("z:oldest");
+        assertThat(each(overview.get("groups"), "held")).hasSize(9).endsWith("1993");
         assertThat(overview.at("/figures/held").asInt()).isEqualTo(2001);
         assertThat(overview.toString().length()).isLessThan(10_000);
     }
@@ -132,6 +137,20 @@ class OverviewTest extends PageScene {
 
         hold("order:2");
         assertThat(each(overview(READER, 1).get("rows"), "name")).containsExactly("order:1", "order:2");
+    }
+
+    @Test
+    @DisplayName("streams framed events, keeps none for a slow viewer, and ends the stream")
+    void buffersNoEventsForASlowViewer() {
+        List<String> events = new ArrayList<>();
+        StepVerifier.withVirtualTime(this::updates, () -> time, 1)
+                .consumeNextWith(events::add)
+                .thenAwait(LockPage.STREAM_TIME)
+                .thenRequest(10)
+                .consumeNextWith(events::add)
+                .expectComplete()
+                .verify(PATIENCE);
+        assertThat(events).allMatch(event -> event.matches("data:\\{.*}\n\n"));
     }
 
     @Test
@@ -184,7 +203,7 @@ class OverviewTest extends PageScene {
     }
 
     @Test
-    @DisplayName("has a masked name in no row, event or problem")
+    @DisplayName("has a masked name in no row, group, event or problem")
     void hidesAMaskedNameEverywhere() {
         hold("public");
         await(post(OPERATOR, revocation("order:1", hold("order:1")), JSON));
@@ -224,8 +243,7 @@ class OverviewTest extends PageScene {
         client.close().subscribe();
     }
 
-    private Flux<PageReply> updates() {
-        return Flux.interval(Duration.ZERO, Duration.ofSeconds(2), time)
-                .concatMap(_ -> get(READER, "view=overview", JSON));
+    private Flux<String> updates() {
+        return get(READER, "updates=1", Map.of("Accept", "text/event-stream")).flatMapMany(PageReply::stream);
     }
 }

@@ -232,7 +232,7 @@ class PageInChromiumTest {
     @DisplayName("has no button if it is read-only, and its POST is refused")
     void refusesRevocationsIfReadOnly() throws IOException {
         Lease lease = billing.hold("order:1");
-        LockPageServer server = LockPageServer.start(LockPage.create(operations(), "Redis"), LOOPBACK, List.of());
+        LockPageServer server = LockPageServer.start(LockPage.create(operations(), "Redis"));
         cleanUp.push(server::close);
         browser.open(server.uri());
         browser.click("#rows tr");
@@ -317,17 +317,22 @@ class PageInChromiumTest {
     }
 
     @Test
-    @DisplayName("offers look-up without a list, and says when the server is gone")
-    void offersLookUpWithoutAList() throws IOException {
+    @DisplayName("polls without a stream, offers look-up without a list, and says when the server is gone")
+    void fallsBackToPollingAndLookUp() throws IOException {
         billing.hold("order:1");
         ObservedStore store = new ObservedStore(backend(RedisServer.shared().uri()));
         store.canList = false;
         LockPageServer server = serve(LockOperations.create(store));
+        browser.devTools("Network.enable", Map.of());
+        browser.devTools("Network.setBlockedURLs", Map.of("urls", List.of("*updates=1")));
+        cleanUp.push(() -> browser.devTools("Network.setBlockedURLs", Map.of("urls", List.of())));
         browser.open(server.uri());
-        browser.awaitText("#live", "Live");
+        browser.awaitText("#live", "Polling");
         browser.awaitText("#empty", "cannot list");
         browser.press("/order:1");
         browser.awaitText("#rows", "order:1", "billing");
+        browser.devTools("Network.setBlockedURLs", Map.of("urls", List.of()));
+        browser.awaitText("#live", "Live");
 
         server.close();
         browser.awaitText("#problems", "The page is not live.");
@@ -342,7 +347,7 @@ class PageInChromiumTest {
 
     private LockPageServer serve(LockOperations operations) throws IOException {
         LockPageServer server =
-                LockPageServer.startRevoking(LockPage.create(operations, "Redis"), LOOPBACK, "m.keller", List.of());
+                LockPageServer.startRevoking(LockPage.create(operations, "Redis"), LOOPBACK, "m.keller");
         cleanUp.push(server::close);
         return server;
     }

@@ -28,7 +28,7 @@ import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebHandler;
 import reactor.core.publisher.Mono;
 
-/** The web page on WebFlux. */
+/** The web page on WebFlux, with live updates as server-sent events. */
 final class ReactivePageMapping implements HandlerMapping, Ordered {
     private static final boolean HAS_SECURITY = ClassUtils.isPresent(
             "org.springframework.security.web.server.csrf.CsrfToken", ReactivePageMapping.class.getClassLoader());
@@ -86,10 +86,13 @@ final class ReactivePageMapping implements HandlerMapping, Ordered {
                         body));
     }
 
-    private static Mono<Void> write(PageReply reply, ServerHttpResponse response) {
+    private Mono<Void> write(PageReply reply, ServerHttpResponse response) {
         response.setRawStatusCode(reply.status());
         reply.headers().forEach(response.getHeaders()::set);
-        return response.writeWith(buffer(reply.body(), response));
+        if (!reply.isStream()) {
+            return response.writeWith(buffer(reply.body(), response));
+        }
+        return response.writeAndFlushWith(page.updates(reply).map(text -> buffer(text, response)));
     }
 
     private static Mono<DataBuffer> buffer(String text, ServerHttpResponse response) {

@@ -22,7 +22,7 @@ import org.springframework.web.filter.ServerHttpObservationFilter;
 import org.springframework.web.servlet.handler.AbstractHandlerMapping;
 import reactor.core.publisher.Mono;
 
-/** The web page on Spring MVC. */
+/** The web page on Spring MVC. A write to a slow browser would block a thread, so the page polls for its updates. */
 final class ServletPageMapping extends AbstractHandlerMapping {
     /** Each request to the store has a timeout of its own. */
     private static final long NO_TIMEOUT = 0;
@@ -59,6 +59,8 @@ final class ServletPageMapping extends AbstractHandlerMapping {
             Object result = async.getConcurrentResult();
             async.clearConcurrentResult();
             write(result, response);
+        } else if (LocksPage.asksForUpdates(accept(request))) {
+            response.setStatus(HttpServletResponse.SC_NO_CONTENT); // tells the browser not to connect again
         } else {
             start(request, response, async);
         }

@@ -13,6 +13,7 @@ import io.micrometer.observation.tck.TestObservationRegistryAssert;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.micrometer.FencingGuardMetrics;
 import io.reactivelock.micrometer.LockMetrics;
 import io.reactivelock.micrometer.LockObservationContext;
@@ -77,15 +78,15 @@ class ActuateConditionsTest {
     void backsOffIfTheApplicationDefinesLockMetrics() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         locked.withBean(MeterRegistry.class, () -> registry)
-                .withBean("own", LockMetrics.class, () -> LockMetrics.create(registry))
+                .withBean("byName", LockMetrics.class, () -> LockMetrics.withLockNames(registry))
                 .run(context -> {
                     work(context.getBean(LockClient.class));
 
-                    assertThat(context).hasSingleBean(LockMetrics.class).hasBean("own");
+                    assertThat(context).hasSingleBean(LockMetrics.class);
                     assertThat(registry.get("reactive.lock.held").gauges())
                             .singleElement()
                             .satisfies(held ->
-                                    assertThat(held.getId().getTag("lock")).isEqualTo("item"));
+                                    assertThat(held.getId().getTag("lock")).isEqualTo("item:42"));
                 });
     }
 
@@ -95,6 +96,15 @@ class ActuateConditionsTest {
                 .doesNotHaveBean(LockMetrics.class)
                 .doesNotHaveBean(FencingGuardMetrics.class)
                 .doesNotHaveBean(LockClientCustomizer.class));
+    }
+
+    @Test
+    void registersNoGuardMetersWithoutTheGuard() {
+        locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
+                .withClassLoader(new FilteredClassLoader(FencingGuardObserver.class))
+                .run(context -> assertThat(context)
+                        .hasSingleBean(LockMetrics.class)
+                        .doesNotHaveBean("reactiveLockFencingGuardMetrics"));
     }
 
     @Test

@@ -26,6 +26,7 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
+import org.springframework.http.MediaType;
 import org.springframework.test.web.reactive.server.WebTestClient;
 import reactor.core.publisher.Mono;
 import tools.jackson.databind.JsonNode;
@@ -180,6 +181,22 @@ class ActuatorTest {
                 .expectHeader()
                 .contentTypeCompatibleWith(type)
                 .expectBody();
+        assertThat(lease.release().block(PATIENCE)).isTrue();
+    }
+
+    @Test
+    @DisplayName("sends the web page its updates")
+    void sendsUpdates() {
+        Lease lease = acquire("streamed:1");
+        assertThat(web.get()
+                        .uri(uri("/locks"))
+                        .accept(MediaType.TEXT_EVENT_STREAM)
+                        .exchange()
+                        .returnResult(String.class)
+                        .getResponseBody()
+                        .any(update -> update.contains("streamed:1"))
+                        .block(PATIENCE))
+                .isTrue();
         assertThat(lease.release().block(PATIENCE)).isTrue();
     }
 
