@@ -23,8 +23,8 @@ import java.lang.annotation.Target;
  * is sent after the commit. An exception rolls the transaction back. A client that disconnects does not cancel the
  * handler.
  *
- * <p>A lock that the handler takes, as with {@code @Locked}, lasts until the commit. Startup fails if the annotation
- * would have no effect.
+ * <p>A lock that the handler takes, as with {@code @Locked}, lasts until the commit, unless the method suspends the
+ * transaction. Startup fails if the annotation would have no effect, or if a busy lock would skip the handler.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

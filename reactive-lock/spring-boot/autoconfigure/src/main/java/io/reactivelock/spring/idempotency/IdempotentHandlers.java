@@ -1,10 +1,16 @@
 package io.reactivelock.spring.idempotency;
 
+import static org.springframework.core.annotation.MergedAnnotations.SearchStrategy.TYPE_HIERARCHY;
+
+import io.reactivelock.spring.Locked;
 import java.lang.reflect.AnnotatedElement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.web.bind.annotation.RequestMethod;
 import org.springframework.web.method.HandlerMethod;
 import org.springframework.web.reactive.result.method.RequestMappingInfo;
@@ -24,7 +30,7 @@ final class IdempotentHandlers {
      * Returns the paths of the annotated handler methods.
      *
      * @param methods the HTTP methods that the filter handles
-     * @throws IllegalStateException if an annotation would have no effect
+     * @throws IllegalStateException if an annotation would have no effect, or a busy lock would skip its handler
      */
     static List<PathPattern> paths(ListableBeanFactory beans, Set<String> methods) {
         List<AnnotatedElement> unused = IdempotentBeans.annotated(beans);
@@ -36,6 +42,7 @@ final class IdempotentHandlers {
                 beans.getBeansOfType(RequestMappingInfoHandlerMapping.class).values()) {
             mapping.getHandlerMethods().forEach((info, handler) -> {
                 if (isIdempotent(handler) && accepts(info, methods)) {
+                    requireNoSkip(handler);
                     unused.removeIf(List.of(handler.getMethod(), handler.getBeanType())::contains);
                     paths.addAll(info.getPatternsCondition().getPatterns());
                 }
@@ -51,5 +58,21 @@ final class IdempotentHandlers {
     private static boolean accepts(RequestMappingInfo info, Set<String> methods) {
         Set<RequestMethod> mapped = info.getMethodsCondition().getMethods();
         return mapped.isEmpty() || mapped.stream().map(RequestMethod::name).anyMatch(methods::contains);
+    }
+
+    private static void requireNoSkip(HandlerMethod handler) {
+        if (Stream.of(handler.getMethod(), handler.getBeanType())
+                .flatMap(place -> MergedAnnotations.from(place, TYPE_HIERARCHY).stream(Locked.class))
+                .map(MergedAnnotation::synthesize)
+                .anyMatch(IdempotentHandlers::maySkip)) {
+            throw new IllegalStateException(handler + " is @Idempotent, but a busy lock would skip it, and each retry"
+                    + " would then get the stored empty response; let its @Locked wait, or use onBusy = FAIL");
+        }
+    }
+
+    private static boolean maySkip(Locked lock) {
+        return lock.onBusy() == Locked.OnBusy.SKIP
+                || lock.oncePerPeriod()
+                || !lock.period().isEmpty();
     }
 }

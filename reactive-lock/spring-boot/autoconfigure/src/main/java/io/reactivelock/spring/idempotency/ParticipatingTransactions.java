@@ -123,8 +123,8 @@ final class ParticipatingTransactions {
 
     private static Problem isolationConflict(Isolation wanted) {
         return Problem.misuse("A transaction needs the isolation level " + wanted + ", but the request has already"
-                + " written or begun another transaction. Declare the level on the handler's first transaction."
-                + " The request was rolled back.");
+                + " written, taken a lock or begun another transaction. Declare the level on the handler's first"
+                + " transaction, and lock inside it. The request was rolled back.");
     }
 
     private static Isolation level(TransactionDefinition definition) {

@@ -13,6 +13,7 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.idempotency.IdempotencyOptions;
+import io.reactivelock.spring.Locked;
 import io.reactivelock.testservers.Ports;
 import java.util.List;
 import java.util.Map;
@@ -109,6 +110,16 @@ class IdempotencyStartTest {
         void pay() {}
     }
 
+    @RestController
+    static class WithLock {
+        @Idempotent
+        @Locked(name = "payments", onBusy = Locked.OnBusy.SKIP)
+        @PostMapping("/payments")
+        Mono<Void> pay() {
+            return Mono.empty();
+        }
+    }
+
     @EnableAutoConfiguration
     static class Bare {
         @Bean
@@ -147,10 +158,11 @@ class IdempotencyStartTest {
     }
 
     @Test
-    @DisplayName("fails for an annotation without effect")
+    @DisplayName("fails for an annotation without effect, and for a handler that a busy lock skips")
     void rejectsAMisplacedAnnotation() {
         assertFails(runner.withBean(OnGet.class), "@Idempotent has no effect");
         assertFails(runner.withBean(OnService.class), "@Idempotent has no effect");
+        assertFails(runner.withBean(WithLock.class), "a busy lock would skip it");
         new WebApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(IdempotencyAutoConfiguration.class))
                 .run(context -> assertThat(context).hasNotFailed())
