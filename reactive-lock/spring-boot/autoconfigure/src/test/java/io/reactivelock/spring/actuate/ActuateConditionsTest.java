@@ -78,15 +78,15 @@ class ActuateConditionsTest {
     void backsOffIfTheApplicationDefinesLockMetrics() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         locked.withBean(MeterRegistry.class, () -> registry)
-                .withBean("byName", LockMetrics.class, () -> LockMetrics.withLockNames(registry))
+                .withBean("own", LockMetrics.class, () -> LockMetrics.create(registry))
                 .run(context -> {
                     work(context.getBean(LockClient.class));
 
-                    assertThat(context).hasSingleBean(LockMetrics.class);
+                    assertThat(context).hasSingleBean(LockMetrics.class).hasBean("own");
                     assertThat(registry.get("reactive.lock.held").gauges())
                             .singleElement()
                             .satisfies(held ->
-                                    assertThat(held.getId().getTag("lock")).isEqualTo("item:42"));
+                                    assertThat(held.getId().getTag("lock")).isEqualTo("item"));
                 });
     }
 
