@@ -50,6 +50,9 @@ public final class DailyJob {
                 .subscribe();
         clock.time = period;
         JobOutcome result = poll(Mono.fromSupplier(outcome::get));
+        // A skip is reported under the lock, which would stay held if the process ended now.
+        await(LockClient.create(application.backend())
+                .withLock(LockRequest.of(NAME).waitTime(Scenario.PATIENCE), lease -> Mono.empty()));
         schedule.dispose();
         if (result != JobOutcome.MISSED) {
             System.out.println("started " + (result == JobOutcome.FAILED));
