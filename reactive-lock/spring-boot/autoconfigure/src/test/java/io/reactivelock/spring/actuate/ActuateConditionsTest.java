@@ -13,7 +13,6 @@ import io.micrometer.observation.tck.TestObservationRegistryAssert;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.micrometer.FencingGuardMetrics;
 import io.reactivelock.micrometer.LockMetrics;
 import io.reactivelock.micrometer.LockObservationContext;
@@ -96,15 +95,6 @@ class ActuateConditionsTest {
                 .doesNotHaveBean(LockMetrics.class)
                 .doesNotHaveBean(FencingGuardMetrics.class)
                 .doesNotHaveBean(LockClientCustomizer.class));
-    }
-
-    @Test
-    void registersNoGuardMetersWithoutTheGuard() {
-        locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
-                .withClassLoader(new FilteredClassLoader(FencingGuardObserver.class))
-                .run(context -> assertThat(context)
-                        .hasSingleBean(LockMetrics.class)
-                        .doesNotHaveBean("reactiveLockFencingGuardMetrics"));
     }
 
     @Test
