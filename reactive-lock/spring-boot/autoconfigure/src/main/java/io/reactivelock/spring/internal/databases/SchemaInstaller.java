@@ -6,6 +6,7 @@ import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.sql.internal.ProductNames;
 import io.reactivelock.sql.internal.SchemaOwner;
 import io.reactivelock.sql.internal.SchemaSite;
+import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -143,8 +144,7 @@ public record SchemaInstaller(
             return Mono.usingWhen(
                     fresh.create(),
                     connection -> {
-                        boolean isMySql =
-                                ProductNames.isMySql(connection.getMetadata().getDatabaseProductName());
+                        boolean isMySql = ProductNames.isMySql(MySqlDrivers.productOf(connection));
                         return Flux.from(connection
                                         .createStatement(SchemaSite.query(isMySql, table))
                                         .execute())
