@@ -41,10 +41,20 @@ final class GuardSqlExecutor {
                 return read(statement, statement.execute(sql.text()), sql, isMySql);
             }
         }
-        Sql positional = isMySql ? sql : PositionalSql.CACHE.of(sql.text()).with(sql.values());
-        try (PreparedStatement statement = connection.prepareStatement(positional.text())) {
-            for (int i = 0; i < positional.values().size(); i++) {
-                statement.setObject(i + 1, positional.values().get(i));
+        PositionalSql positional = isMySql ? null : PositionalSql.of(sql);
+        try (PreparedStatement statement =
+                connection.prepareStatement(positional == null ? sql.text() : positional.text())) {
+            int count = positional == null
+                    ? sql.values().size()
+                    : positional.indexes().size();
+            for (int i = 0; i < count; i++) {
+                statement.setObject(
+                        i + 1,
+                        sql.values()
+                                .get(
+                                        positional == null
+                                                ? i
+                                                : positional.indexes().get(i)));
             }
             statement.setFetchSize(0);
             return read(statement, statement.execute(), sql, isMySql);
@@ -57,18 +67,20 @@ final class GuardSqlExecutor {
      * @param indexes the index of the value for each {@code ?}, because a numbered parameter can occur more than once
      */
     private record PositionalSql(String text, List<Integer> indexes) {
-        static final TextCache<PositionalSql> CACHE = new TextCache<>(PositionalSql::of);
+        private static final TextCache<PositionalSql> CACHE = new TextCache<>(text -> of(text, Integer.MAX_VALUE));
 
-        Sql with(List<? extends @Nullable Object> numbered) {
-            List<@Nullable Object> values = new ArrayList<>(indexes.size());
-            indexes.forEach(index -> values.add(numbered.get(index)));
-            return new Sql(text, values, false);
+        static PositionalSql of(Sql sql) {
+            return sql.isOfUser() ? of(sql.text(), sql.values().size()) : CACHE.of(sql.text());
         }
 
-        private static PositionalSql of(String numbered) {
+        private static PositionalSql of(String numbered, int values) {
             List<Integer> indexes = new ArrayList<>();
             String text = NUMBERED.matcher(numbered).replaceAll(parameter -> {
-                indexes.add(Integer.parseInt(parameter.group(1)) - 1);
+                int number = Integer.parseInt(parameter.group(1));
+                if (number > values) {
+                    return "$0"; // keeps the matched text, which must be part of a literal or a comment
+                }
+                indexes.add(number - 1);
                 return "?";
             });
             return new PositionalSql(text, List.copyOf(indexes));
