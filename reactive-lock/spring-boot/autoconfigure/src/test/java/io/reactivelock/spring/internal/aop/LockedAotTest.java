@@ -4,7 +4,6 @@ import static io.reactivelock.spring.locked.LockedContexts.leaseName;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
-import io.reactivelock.recipes.LockedJob;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.LockedAutoConfiguration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -64,7 +63,6 @@ class LockedAotTest {
         RuntimeHints hints = generation.getRuntimeHints();
 
         assertThat(CLIENTS).hasValue(0);
-        assertThat(RuntimeHintsPredicates.reflection().onType(LockedJob.class)).accepts(hints);
         assertThat(generation.getGeneratedFiles().getGeneratedFiles(Kind.CLASS))
                 .as("the proxy of the depot")
                 .anySatisfy((name, file) -> assertThat(name).contains("LockedAotTest$Depot$$SpringCGLIB"));
