@@ -120,7 +120,8 @@ public final class LockClientOptions {
      * Limits the hand-offs inside this client. A release can pass the lock directly to the next waiter of the same
      * client, with a higher token and without a call to the backend. Such a series ends after the given number of
      * leases or the given time since the backend's grant. While other clients are waiting, only a tenth of the
-     * leases apply. Their callers wait for at most this time and one more lease for each client ahead of them.
+     * leases apply. On a store with a queue, their callers wait for at most this time and one more lease for each client
+     * ahead of them.
      *
      * <p>The default is 100 leases and 50 ms. Higher limits make a contended lock faster in this client, but other
      * clients wait longer. With 1 lease, every hand-off goes through the backend.

@@ -121,8 +121,11 @@ final class NamedLock extends TimerEntry {
             takeSeat(first);
         }
         if (seat != null && seat.dueIn(step) <= 0) {
-            // One token per local hand-off. Where callers queue, more of them arrive during the batch.
-            int expected = waiters.size() > 1 ? Math.max(waiters.size(), EXPECTED_BATCH) : 1;
+            // One token per local hand-off. Where callers queue, more of them arrive during the batch. Without a queue
+            // in the store, a long batch would leave the clients that poll few chances.
+            int expected = waiters.size() > 1 && seat.queue != null
+                    ? Math.max(waiters.size(), EXPECTED_BATCH)
+                    : waiters.size();
             int tokens = Math.min(expected, runtime.options.localHandOffLeases());
             step.send(seat.expect(new Attempt(this, seat, first, tokens)));
         }

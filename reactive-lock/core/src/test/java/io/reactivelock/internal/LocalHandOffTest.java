@@ -127,6 +127,20 @@ class LocalHandOffTest {
     }
 
     @Test // F11
+    void withoutAQueueOnlyThePresentWaitersGetTokens() {
+        ScriptedBackend polled = new ScriptedBackend();
+        client = LockClient.create(polled, LockClientOptions.defaults().scheduler(time));
+        acquire();
+        acquire();
+        acquire();
+        polled.granted(0, 7, 1, false);
+        last().release().subscribe();
+        time.advanceTimeBy(ofSeconds(1));
+
+        assertThat(polled.commands.get(1).tokens()).isEqualTo(2);
+    }
+
+    @Test // F11
     void theLeaseCountLimitsLocalHandOffs() {
         client = client(2, ofSeconds(1));
         acquired(3, false);
