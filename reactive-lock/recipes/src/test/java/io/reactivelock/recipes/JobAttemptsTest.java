@@ -337,17 +337,57 @@ class JobAttemptsTest {
                     .attempts(5);
             Mono<String> call = nightly.oncePer(DAY, _ -> one.oncePer(DAY, JobAttemptsTest.this::run));
             server.steal("report");
-            assertThatIllegalStateException().isThrownBy(call::block).withMessageContaining("'report' was skipped");
+            assertThatIllegalStateException().isThrownBy(call::block).withMessageContaining("its call of 'report'");
 
             server.expire("report");
             advanceToSecond(20);
             work = start -> start == 1 ? FAILURE : Mono.just("done");
             assertThat(call(other, DAY)).isEqualTo("the bank is down");
             advanceToSecond(30);
-            assertThatIllegalStateException().isThrownBy(call::block).withMessageContaining("'report' was skipped");
+            assertThatIllegalStateException().isThrownBy(call::block).withMessageContaining("its call of 'report'");
 
             advanceToSecond(90);
             assertThat(call.block()).isEqualTo("done");
+        }
+
+        @Test
+        void aCallerThatCatchesAFailureOfItsNestedJobStaysOpen() {
+            LockedJob nightly = LockedJob.create(new Instance().client(), LockRequest.of("nightly"), "pod")
+                    .attempts(5);
+            Mono<String> call = nightly.oncePer(
+                    DAY, _ -> one.oncePer(DAY, JobAttemptsTest.this::run).onErrorComplete());
+            work = start -> start == 1 ? FAILURE : Mono.just("done");
+            assertThatIllegalStateException().isThrownBy(call::block).withMessageContaining("its call of 'report'");
+
+            advanceToSecond(30);
+            assertThat(call.block()).isEqualTo("done");
+        }
+
+        @Test
+        void aCallerCompletesIfItHasRepeatedItsFailedNestedJob() {
+            LockedJob nightly = LockedJob.create(new Instance().client(), LockRequest.of("nightly"), "pod")
+                    .attempts(5);
+            Mono<String> nested = one.oncePer(DAY, JobAttemptsTest.this::run);
+            work = start -> start == 1 ? FAILURE : Mono.just("done");
+
+            var result = nightly.oncePer(
+                            DAY, _ -> nested.onErrorResume(_ -> lasting(30).then(nested)))
+                    .toFuture();
+            advanceToSecond(30);
+
+            assertThat(result).isCompletedWithValue("done");
+        }
+
+        @Test
+        void anOpenPeriodCountsAsFailedWhenTheNextOneStarts() {
+            work = start -> start == 1 ? FAILURE : Mono.just("done");
+            call(one, DAY);
+            call(other, DAY.plusDays(1));
+            call(one, DAY.plusDays(2));
+
+            assertThat(outcomes)
+                    .containsExactly(
+                            JobOutcome.RETRYING, JobOutcome.FAILED, JobOutcome.SUCCEEDED, JobOutcome.SUCCEEDED);
         }
 
         @Test

@@ -1,5 +1,7 @@
 package io.reactivelock.recipes.internal;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.util.context.ContextView;
@@ -11,7 +13,7 @@ import reactor.util.context.ContextView;
 final class NestedJobs {
     private static final ScopedValue<NestedJobs> ON_THREAD = ScopedValue.newInstance();
 
-    private volatile @Nullable String incomplete;
+    private final Set<String> incomplete = ConcurrentHashMap.newKeySet();
 
     /** Returns those of the run in which a subscriber or the current thread is, or null outside a job. */
     static @Nullable NestedJobs ofCaller(ContextView context) {
@@ -26,16 +28,19 @@ final class NestedJobs {
         return ScopedValue.where(ON_THREAD, this).call(work);
     }
 
-    void skippedIncomplete(ScheduledJob nested) {
-        incomplete = nested.request.name();
+    void setComplete(ScheduledJob nested, boolean isComplete) {
+        if (isComplete) {
+            incomplete.remove(nested.request.name());
+        } else {
+            incomplete.add(nested.request.name());
+        }
     }
 
     void requireComplete(ScheduledJob caller) {
-        String name = incomplete;
-        if (name != null) {
-            throw new IllegalStateException(caller + " is incomplete, because its call of '" + name + "' was skipped"
-                    + " while that lock was held or its next attempt was not due; if this happens in the last attempt,"
-                    + " call it again or raise attempts");
-        }
+        incomplete.stream().findAny().ifPresent(name -> {
+            throw new IllegalStateException(caller + " is incomplete, because its call of '" + name + "' has failed,"
+                    + " or was skipped while that lock was held or its next attempt was not due; if this happens in"
+                    + " the last attempt, call it again or raise attempts");
+        });
     }
 }

@@ -37,6 +37,12 @@ class JobInTransactionTest {
             return "billed";
         }
 
+        @Locked("joining")
+        @Transactional
+        public void settle(Runnable work) {
+            work.run();
+        }
+
         @Locked(name = "separate", period = "#{#day}", attempts = 3)
         @Transactional(propagation = Propagation.REQUIRES_NEW)
         public String separate(LocalDate day) {
@@ -71,6 +77,17 @@ class JobInTransactionTest {
                     .hasMessageContaining("'joining' was called in a transaction");
             assertThat(billing.joining(DAY)).isEqualTo("billed");
             assertThat(caller.<String>execute(_ -> billing.separate(DAY))).isEqualTo("billed");
+        });
+    }
+
+    @Test
+    void rejectsAJobUnderItsOwnLock() {
+        runner.run(context -> {
+            Billing billing = context.getBean(Billing.class);
+
+            assertThatThrownBy(() -> billing.settle(() -> billing.joining(DAY)))
+                    .hasMessageContaining("'joining' was called under its own lock");
+            assertThat(billing.joining(DAY)).isEqualTo("billed");
         });
     }
 
