@@ -78,8 +78,11 @@ final class MethodValidator {
         require(!method.names().isEmpty(), "it needs a lock name");
         method.attributes().validate();
         method.names()
-                .forEach(name ->
-                        kinds.add(name.literals(), method.options().permits().isEmpty(), method.name()));
+                .forEach(name -> kinds.add(
+                        name.literals(),
+                        method.options().permits().isEmpty(),
+                        method.attributes().hasPeriod(),
+                        method.name()));
         require(
                 !source.getDeclaringClass().isInterface()
                         && (source.getModifiers() & (Modifier.ABSTRACT | Modifier.PRIVATE | Modifier.STATIC)) == 0,

@@ -87,7 +87,7 @@ class MethodValidatorTest {
         @Locked(value = "a", fenced = false, period = "day")
         void constantPeriod(LocalDate day) {}
 
-        @Locked(value = "a", fenced = false, period = "{day}")
+        @Locked(value = "b", fenced = false, period = "{day}")
         void numberAsPeriod(int day) {}
 
         @Locked(value = "a", fenced = false, onBusy = Locked.OnBusy.SKIP)
@@ -253,6 +253,19 @@ class MethodValidatorTest {
     @Test
     void rejectsTwoJobsWithOneName() {
         assertThat(errors(TwoJobs.class)).singleElement().asString().contains("first", "second", "same name");
+    }
+
+    static class TwoTenantJobs {
+        @Locked(value = "tenant:{id}", period = "{day}")
+        void bill(String id, LocalDate day) {}
+
+        @Locked(value = "tenant:{id}", period = "{day}")
+        void remind(String id, LocalDate day) {}
+    }
+
+    @Test
+    void rejectsTwoJobsWithOneTemplate() {
+        assertThat(errors(TwoTenantJobs.class)).singleElement().asString().contains("bill", "remind", "same name");
     }
 
     @Test

@@ -537,6 +537,14 @@ class OncePerPeriodTest {
         public void other() {}
     }
 
+    static class SharedTemplate {
+        @Locked(name = "tenant:#{#id}", period = "#{#day}")
+        public void bill(String id, LocalDate day) {}
+
+        @Locked(name = "tenant:#{#id}", period = "#{#day}")
+        public void remind(String id, LocalDate day) {}
+    }
+
     @Test
     void rejectsAnInvalidJobAtStartup() {
         properties.put("zone", "Berlin");
@@ -547,6 +555,7 @@ class OncePerPeriodTest {
                         VariableName.class, "has no #{...} expression",
                         Failing.class, "contradicts onBusy = FAIL",
                         SharedName.class, "a separate lock name for each job",
+                        SharedTemplate.class, "a separate lock name for each job",
                         Reactive.class, "Invalid time zone")
                 .forEach((job, rule) -> assertThatThrownBy(() -> start(job)).hasMessageContaining(rule));
         properties.put("cron", "0 0 0 30 2 *");
