@@ -3,6 +3,8 @@ package io.reactivelock.spring.shapes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.spring.shapes.JdbcShop.Sales;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
@@ -63,6 +65,17 @@ class RollbackTest {
                 .isEqualTo(2);
         TestTransaction.end();
         assertThat(Site.shared("main").sold("strict", SKU)).isZero();
+    }
+
+    @Test
+    void writesAfterAReadOfTheSameLock(@Autowired BlockingLockClient locks, @Autowired DataSource source) {
+        JdbcTemplate sql = new JdbcTemplate(source);
+        LockRequest price = LockRequest.of("price:" + SKU);
+
+        locks.runWithLock(price.permits(1, 2), _ -> sql.queryForList("SELECT * FROM plain"));
+        int written = locks.withLock(price.permits(2, 2), _ -> sql.update(Site.sale("plain", SKU)));
+
+        assertThat(written).isOne();
     }
 
     @Test
