@@ -3,13 +3,13 @@ package io.reactivelock.spring.idempotency;
 import static org.springframework.core.annotation.MergedAnnotations.SearchStrategy.TYPE_HIERARCHY;
 
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.aop.LockedAnnotations;
 import java.lang.reflect.AnnotatedElement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.web.bind.annotation.RequestMethod;
 import org.springframework.web.method.HandlerMethod;
@@ -63,16 +63,9 @@ final class IdempotentHandlers {
     private static void requireNoSkip(HandlerMethod handler) {
         if (Stream.of(handler.getMethod(), handler.getBeanType())
                 .flatMap(place -> MergedAnnotations.from(place, TYPE_HIERARCHY).stream(Locked.class))
-                .map(MergedAnnotation::synthesize)
-                .anyMatch(IdempotentHandlers::maySkip)) {
+                .anyMatch(lock -> LockedAnnotations.onBusy(lock) == Locked.OnBusy.SKIP)) {
             throw new IllegalStateException(handler + " is @Idempotent, but a busy lock would skip it, and each retry"
                     + " would then get the stored empty response; let its @Locked wait, or use onBusy = FAIL");
         }
-    }
-
-    private static boolean maySkip(Locked lock) {
-        return lock.onBusy() == Locked.OnBusy.SKIP
-                || lock.oncePerPeriod()
-                || !lock.period().isEmpty();
     }
 }
