@@ -11,6 +11,8 @@ import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.shapes.TwoPools.Api;
 import java.util.List;
 import java.util.Objects;
+import kotlinx.coroutines.reactive.ReactiveFlowKt;
+import kotlinx.coroutines.reactor.ReactorFlowKt;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +43,8 @@ class LateBodiesTest {
     enum Form {
         PUBLISHER,
         INSERTER,
-        ENTITY
+        ENTITY,
+        FLOW
     }
 
     static class Handler {
@@ -69,9 +72,14 @@ class LateBodiesTest {
         Mono<String> body = work.thenReturn("done");
         MockServerWebExchange exchange = MockServerWebExchange.from(MockServerHttpRequest.post("/"));
         exchange.getResponse().beforeCommit(() -> beforeCommit);
-        Mono<String> sent = form == Form.ENTITY
-                ? handler.respond(Mono.just(ResponseEntity.ok(body))).flatMap(LateBodiesTest::bodyOf)
-                : handler.respond(
+        Mono<String> sent = switch (form) {
+            case ENTITY -> handler.respond(Mono.just(ResponseEntity.ok(body))).flatMap(LateBodiesTest::bodyOf);
+            case FLOW ->
+                handler.respond(Mono.just(ResponseEntity.ok(ReactiveFlowKt.asFlow(body))))
+                        .flatMap(entity -> ReactorFlowKt.asFlux(Objects.requireNonNull(entity.getBody()))
+                                .single());
+            case PUBLISHER, INSERTER ->
+                handler.respond(
                                 form == Form.PUBLISHER
                                         ? ServerResponse.ok().body(body, String.class)
                                         : ServerResponse.ok().body(BodyInserters.fromPublisher(body, String.class)))
@@ -79,6 +87,7 @@ class LateBodiesTest {
                                 exchange,
                                 new Writers(HandlerStrategies.withDefaults().messageWriters(), List.of())))
                         .then(Mono.defer(exchange.getResponse()::getBodyAsString));
+        };
         return Objects.requireNonNull(sent.block(PATIENCE));
     }
 

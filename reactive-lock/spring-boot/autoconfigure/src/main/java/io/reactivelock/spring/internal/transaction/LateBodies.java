@@ -3,9 +3,11 @@ package io.reactivelock.spring.internal.transaction;
 import io.reactivelock.spring.internal.pools.FencedPools;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.core.ReactiveAdapter;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.codec.HttpMessageWriter;
@@ -24,6 +26,9 @@ import reactor.util.context.Context;
 final class LateBodies {
     static final String RESPONSE = "org.springframework.web.reactive.function.server.ServerResponse";
 
+    private static final Set<String> WITH_CONTEXT =
+            Set.of(Mono.class.getName(), Flux.class.getName(), "kotlinx.coroutines.flow.Flow");
+
     private LateBodies() {}
 
     private record Writers(List<HttpMessageWriter<?>> messageWriters, List<ViewResolver> viewResolvers)
@@ -34,12 +39,7 @@ final class LateBodies {
         return (T)
                 switch (result) {
                     case ResponseEntity<?> entity
-                    when entity.getClass() == ResponseEntity.class
-                            && entity.getBody() instanceof Publisher<?> body
-                            && (body instanceof Mono || body instanceof Flux) ->
-                        ResponseEntity.status(entity.getStatusCode())
-                                .headers(entity.getHeaders())
-                                .body(marked(body, lock));
+                    when entity.getClass() == ResponseEntity.class -> withMarkedBody(entity, lock);
                     case EntityResponse<?> response ->
                         ReactiveAdapterRegistry.getSharedInstance().getAdapter(null, response.entity()) == null
                                 ? response
@@ -50,6 +50,20 @@ final class LateBodies {
                         withMarkingWriters(ServerResponse.class, response, lock);
                     default -> result;
                 };
+    }
+
+    /** Another type of publisher has no Context, or cannot be rebuilt. */
+    private static ResponseEntity<?> withMarkedBody(ResponseEntity<?> entity, String lock) {
+        Object body = entity.getBody();
+        ReactiveAdapter adapter = body == null
+                ? null
+                : ReactiveAdapterRegistry.getSharedInstance().getAdapter(null, body);
+        return adapter == null
+                        || !WITH_CONTEXT.contains(adapter.getReactiveType().getName())
+                ? entity
+                : ResponseEntity.status(entity.getStatusCode())
+                        .headers(entity.getHeaders())
+                        .body(adapter.fromPublisher(marked(adapter.toPublisher(body), lock)));
     }
 
     /** A response hides its publisher in a {@code BodyInserter}, which passes it to one of the message writers. */

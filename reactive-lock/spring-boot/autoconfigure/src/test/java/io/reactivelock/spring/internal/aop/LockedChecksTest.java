@@ -39,6 +39,7 @@ import org.springframework.core.io.support.SpringFactoriesLoader.FailureHandler;
 import org.springframework.http.ResponseEntity;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.context.request.async.DeferredResult;
 import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody;
 import reactor.core.publisher.ConnectableFlux;
 import reactor.core.publisher.Flux;
@@ -72,6 +73,13 @@ class LockedChecksTest {
         @Locked("a")
         public ResponseEntity<StreamingResponseBody> sell() {
             return ResponseEntity.ok(out -> out.write(1));
+        }
+    }
+
+    static class DefersItsResult {
+        @Locked("a")
+        public DeferredResult<String> sell() {
+            return new DeferredResult<>();
         }
     }
 
@@ -361,6 +369,7 @@ class LockedChecksTest {
                                 + ".pending: it returns java.util.concurrent.Future, whose work would continue"),
                 Arguments.of(new DefersItsHandler(), "java.util.concurrent.Callable, whose work would continue"),
                 Arguments.of(new StreamsItsBody(), "StreamingResponseBody, whose work would continue"),
+                Arguments.of(new DefersItsResult(), "DeferredResult, whose work would continue"),
                 Arguments.of(new SkipsANumber(), "int cannot be empty"),
                 Arguments.of(
                         new StreamingType(), ".lazy: it returns java.util.stream.Stream, whose work would continue"),
