@@ -10,6 +10,8 @@ import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
@@ -52,6 +54,18 @@ class InjectedClientTest {
     /** Makes the application one that injects the client. */
     record Service(LockClient locks) {}
 
+    private static final class OtherGuard implements FencingGuard {
+        @Override
+        public Mono<Void> advance(String resource, FencingToken token) {
+            return Mono.empty();
+        }
+
+        @Override
+        public FencingGuardOptions options() {
+            return FencingGuardOptions.defaults();
+        }
+    }
+
     private void start(Site database) {
         start(database, beans -> beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create()));
     }
@@ -92,6 +106,43 @@ class InjectedClientTest {
                 .isInstanceOf(StaleTokenException.class);
 
         assertThat(site.sold("plain", "a")).isOne();
+    }
+
+    @Test
+    void createsTheSchemaAgainAfterATestHasCleanedTheDatabase() {
+        start(site);
+        locks.withLock(ITEM, _ -> sale()).block(PATIENCE);
+        site.execute("DROP SCHEMA public CASCADE; CREATE SCHEMA public;"
+                + " CREATE TABLE plain (sku text PRIMARY KEY, sold int)");
+
+        assertThatThrownBy(() -> locks.withLock(ITEM, this::overtakenSale).block(PATIENCE))
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(site.sold("plain", "a")).isOne();
+    }
+
+    @Test
+    void createsTheSchemaBesideTheGuardOfAnotherStore() {
+        start(site, beans -> {
+            beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+            beans.registerBean(FencingGuard.class, OtherGuard::new);
+        });
+
+        assertThatThrownBy(() -> locks.withLock(ITEM, this::overtakenSale).block(PATIENCE))
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(site.sold("plain", "a")).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void fencesASessionThatIsInTheSchemaOfATenant(boolean isShared) {
+        site.withGuard().execute("CREATE TABLE tenant.plain (LIKE plain INCLUDING ALL)");
+        start(site);
+        sql.sql("SET search_path = tenant").then().block(PATIENCE);
+
+        assertThatThrownBy(() -> locks.withLock(isShared ? ITEM.permits(1, 2) : ITEM, this::overtakenSale)
+                        .block(PATIENCE))
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(site.sold("tenant.plain", "a")).isOne();
     }
 
     @Test
