@@ -1,5 +1,6 @@
 package shop;
 
+import java.util.concurrent.CompletionStage;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quarkus.scheduler.Scheduled;
 import io.reactivelock.FencingToken;
@@ -30,6 +31,12 @@ public class Scenarios {
     @Singleton
     static SimpleMeterRegistry meters() {
         return new SimpleMeterRegistry();
+    }
+
+    @Transactional
+    CompletionStage<Void> unlockedUntil(CompletionStage<Void> end, Runnable work) {
+        work.run();
+        return end;
     }
 
     @Transactional

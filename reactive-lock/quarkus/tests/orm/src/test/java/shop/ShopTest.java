@@ -1,5 +1,7 @@
 package shop;
 
+import io.reactivelock.blocking.HeldLock;
+import java.util.concurrent.CompletionStage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -166,6 +168,27 @@ class ShopTest {
 
         assertThat(List.of(sold(sku), sold(other))).containsExactly(3, 1);
         assertThat(isFree(sku)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTransactionThatOutlivesItsMethodLeavesNoLeaseOnTheThread(boolean isOvertaken) {
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        CompletionStage<Void> order = scenarios.unlockedUntil(end, () -> {
+            shop.sell(sku);
+            if (isOvertaken) {
+                scenarios.overtake(sku);
+            }
+        });
+        boolean isBound = HeldLock.current("item:" + sku).isPresent();
+        boolean isFree = isFree(sku);
+        end.completeAsync(() -> null);
+
+        assertThat(order.handle((_, failure) -> failure != null))
+                .succeedsWithin(PATIENCE)
+                .isEqualTo(isOvertaken);
+        assertThat(List.of(isBound, isFree)).containsOnly(false);
+        assertThat(sold(sku)).isEqualTo(isOvertaken ? 0 : 1);
     }
 
     @Test

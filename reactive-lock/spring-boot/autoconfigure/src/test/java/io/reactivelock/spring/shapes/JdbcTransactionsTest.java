@@ -74,10 +74,13 @@ class JdbcTransactionsTest {
 
     @Test
     void theMethodsOwnTransactionKeepsANestedLock() { // A23
+        String sku = Site.newSku();
+
         sales.inTransaction(() -> {
-            sales.apart(Site.newSku(), () -> {
+            sales.apart(sku, () -> {
                 sales.locked("other", () -> {});
                 assertThat(HeldLock.current("item:other")).isPresent();
+                assertThat(HeldLock.current()).isEqualTo(HeldLock.current("item:" + sku));
             });
             assertThat(HeldLock.current()).isEmpty();
         });
