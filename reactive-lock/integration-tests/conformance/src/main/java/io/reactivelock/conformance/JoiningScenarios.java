@@ -108,6 +108,18 @@ public interface JoiningScenarios {
     }
 
     @Scenario(Guarantee.JOINED_TRANSACTION)
+    default void keepsASavepointFromBeforeTheLock() { // A23
+        Account account = scene().knownAccount();
+        Step sale = call(locked(account, execute(account.depositSql(1))));
+
+        scene().call(Write.unlocked(
+                        Mode.TRANSACTION, execute("SAVEPOINT line"), sale, execute("ROLLBACK TO SAVEPOINT line"), sale))
+                .succeeds();
+
+        assertThat(account.balance()).isOne();
+    }
+
+    @Scenario(Guarantee.JOINED_TRANSACTION)
     default void takeoverLosesNoUpdate() throws SQLException { // E1
         for (Account account : scene().knownAndNewAccount()) {
             new Takeover(scene(), account)
