@@ -10,6 +10,7 @@ import io.r2dbc.proxy.ProxyConnectionFactory;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.Lease;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.StaleTokenException;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -84,6 +86,23 @@ class R2dbcTransactionsTest {
                         .then(ask)));
 
         assertThat(wasFree).containsExactly(false, true);
+    }
+
+    @Test
+    void aTransactionTakesItsLockAgainAfterAnExplicitCheck() { // A23
+        String sku = Site.newSku();
+        R2dbcFencingGuard guard = shop.context().getBean(R2dbcFencingGuard.class);
+        Mono<Void> check = Mono.deferContextual(context -> DatabaseClient.create(
+                        shop.context().getBean(ConnectionFactory.class))
+                .inConnection(connection -> guard.check(
+                        connection,
+                        "item:" + sku,
+                        Lease.current(context).orElseThrow().token())));
+        Mono<Void> sale = sales.locked(sku, check.then(shop.sale("strict", sku)));
+
+        await(sales.inTransaction(sale.then(sale)));
+
+        assertThat(site.sold("strict", sku)).isEqualTo(2);
     }
 
     @Test

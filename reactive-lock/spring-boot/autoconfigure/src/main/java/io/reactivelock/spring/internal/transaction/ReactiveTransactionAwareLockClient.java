@@ -158,39 +158,43 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
         boolean joins = transaction.isActualTransactionActive() && !ReactiveTransactionPolicy.isLockingAllowed(context);
         R2dbcLeases fencing = joins ? poolsFor(context) : null;
         Lease outer = Lease.current(context, request.name()).orElse(null);
-        Mono<Lease> lease;
+        Function<Lease, Mono<Void>> join = held -> fencing == null ? Mono.empty() : fencing.join(transaction, held);
         if (outer != null && outer.isValid() && request.isReentrant()) {
-            TransactionBoundLease turn =
-                    bindLease(new TransactionSynchronizationManager(transaction), transaction, outer);
-            if (turn == null) {
-                return null;
-            }
-            lease = turn.acquire(locks(), request, isSingleTry);
-        } else if (!joins) {
+            TransactionBoundLease turn = bindLease(transaction, outer);
+            return turn == null
+                    ? null
+                    : turn.acquire(locks(), request, isSingleTry).delayUntil(join);
+        }
+        if (!joins) {
             return null;
-        } else if (transaction.getSynchronizations() == null) {
+        }
+        if (transaction.getSynchronizations() == null) {
             return Mono.error(
                     new IllegalTransactionStateException("lock '" + request.name() + "' is taken in a callback"
                             + " of a transaction that has ended, so its writes would not commit; use REQUIRES_NEW on the locked"
                             + " method"));
-        } else {
-            ReactiveKeeper keeper = ReactiveKeeper.of(transaction);
-            Function<LockRequest, Mono<Lease>> acquire = terms -> keeper.acquire(locks(), terms, isSingleTry);
-            Mono<Lease> take = fencing == null
-                    ? acquire.apply(request)
-                    : fencing.acquireAndAdvance(transaction, request, acquire, keeper::drop);
-            // A request that is not reentrant needs a grant of its own while another call is running under the lock.
-            lease = outer != null && outer.isValid() ? take : keeper.reuseOr(request, isSingleTry, take);
-            lease = outer == null || !request.isReentrant()
-                    ? lease
-                    : outer.failIfLost().then(lease);
         }
-        return fencing == null ? lease : lease.delayUntil(held -> fencing.join(transaction, held));
+        ReactiveKeeper keeper = ReactiveKeeper.of(transaction);
+        Function<LockRequest, Mono<Lease>> acquire = terms -> keeper.acquire(locks(), terms, isSingleTry);
+        Mono<Lease> take = fencing == null
+                ? acquire.apply(request)
+                : fencing.acquireAndAdvance(transaction, request, acquire, keeper::drop);
+        // A request that is not reentrant needs a grant of its own while another call is running under the lock.
+        Mono<Lease> lease = outer != null && outer.isValid() ? take : keeper.reuseOr(request, isSingleTry, take);
+        return (outer == null || !request.isReentrant()
+                        ? lease
+                        : outer.failIfLost().then(lease))
+                .delayUntil(join)
+                .flatMap(kept -> {
+                    // Outside one turn, a second call would wait for the fence that the first has checked.
+                    TransactionBoundLease turn = bindLease(transaction, kept);
+                    return turn == null ? Mono.just(kept) : turn.acquire(locks(), request.reentrant(), isSingleTry);
+                });
     }
 
     /** Synchronizes on the transaction's state, which concurrent nested calls share and Spring does not guard. */
-    private static @Nullable TransactionBoundLease bindLease(
-            TransactionSynchronizationManager transaction, Object state, Lease outer) {
+    private static @Nullable TransactionBoundLease bindLease(TransactionContext state, Lease outer) {
+        TransactionSynchronizationManager transaction = new TransactionSynchronizationManager(state);
         TransactionBoundLease.Key key = new TransactionBoundLease.Key(outer);
         synchronized (state) {
             if (transaction.getResource(key) instanceof TransactionBoundLease existing) {
