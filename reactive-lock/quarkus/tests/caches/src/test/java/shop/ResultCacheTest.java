@@ -1,5 +1,8 @@
 package shop;
 
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.CachePut;
+import io.quarkus.cache.CacheInvalidate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -68,6 +71,32 @@ class ResultCacheTest {
         @CacheResult(cacheName = "codes")
         int code() {
             return ++codes;
+        }
+
+        @CacheInvalidate(cacheName = "sent")
+        @CacheResult(cacheName = "sent")
+        String send(String user) throws SQLException {
+            return query(pool, "SELECT random()");
+        }
+
+        @CacheResult(cacheName = "sent")
+        String sent(String user) {
+            return "none";
+        }
+
+        @CachePut("issued")
+        String issue(String user) throws SQLException {
+            return query(pool, "SELECT random()");
+        }
+
+        @Cacheable(cacheNames = "issued")
+        String issued(String user) {
+            return "none";
+        }
+
+        @Cacheable("sold")
+        String soldInSpringStyle(String key) throws SQLException {
+            return query(pool, "SELECT sold FROM item");
         }
 
         @CacheInvalidateAll(cacheName = "sold")
@@ -177,6 +206,23 @@ class ResultCacheTest {
 
         assertThat(sales.fenced(stock::constant)).isEqualTo(constant);
         assertThat(sales.fenced(stock::code)).isEqualTo(code);
+    }
+
+    @Test
+    void aHolderStoresAValueThatNoDatabaseHas() throws Exception {
+        String code = sales.fenced(() -> stock.send("ann"));
+
+        assertThat(sales.fenced(() -> stock.sent("ann"))).isEqualTo(code);
+    }
+
+    @Test
+    void theRulesApplyToSpringsAnnotations() throws Exception {
+        String code = sales.fenced(() -> stock.issue("ann"));
+        stock.soldInSpringStyle("spring");
+        String current = sell();
+
+        assertThat(sales.fenced(() -> stock.issued("ann"))).isEqualTo(code);
+        assertThat(sales.fenced(() -> stock.soldInSpringStyle("spring"))).isEqualTo(current);
     }
 
     @Test

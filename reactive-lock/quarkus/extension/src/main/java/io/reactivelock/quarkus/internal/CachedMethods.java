@@ -14,6 +14,7 @@ import jakarta.enterprise.inject.build.compatible.spi.AnnotationBuilder;
 import jakarta.enterprise.inject.build.compatible.spi.BeanInfo;
 import jakarta.enterprise.inject.build.compatible.spi.ClassConfig;
 import jakarta.enterprise.lang.model.types.Type;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -90,7 +91,7 @@ final class CachedMethods {
                 .flatMap(bean -> bean.classes().stream())
                 .toList();
         CacheInventory inventory = new CacheInventory(new LoaderInspector(classes, components), usesCachesDirectly);
-        Map<Operation, Method> reads = new HashMap<>();
+        Map<Operation, Method> results = new HashMap<>();
         Map<Class<?>, List<Method>> intercepted = new HashMap<>();
         annotated.forEach(type -> intercepted.put(
                 type,
@@ -100,16 +101,12 @@ final class CachedMethods {
         classes.keySet().forEach(type -> intercepted.put(type, methodsOf(type)));
         intercepted.forEach((type, methods) -> {
             for (Method method : methods) {
-                for (Operation operation : operationsOf(method)) {
-                    inventory.add(operation, type, method);
-                    if (operation.isRead()) {
-                        reads.put(operation, method);
-                    }
-                }
+                operationsOf(method).forEach(operation -> inventory.add(operation, type, method));
+                resultOf(method).ifPresent(operation -> results.put(operation, method));
             }
         });
-        reads.keySet().removeIf(inventory::canBeOutdated);
-        return List.copyOf(reads.values());
+        results.keySet().removeIf(each -> each.isRead() ? inventory.canBeOutdated(each) : inventory.holdsRows(each));
+        return List.copyOf(results.values());
     }
 
     /** Returns the beans that are a database API or depend on one. */
@@ -133,9 +130,7 @@ final class CachedMethods {
 
     private static List<Operation> operationsOf(Method method) {
         List<Operation> operations = new ArrayList<>();
-        for (CacheResult read : method.getAnnotationsByType(CacheResult.class)) {
-            operations.add(new Operation(method, Set.of(read.cacheName()), true));
-        }
+        resultOf(method).or(() -> ofSpring(method, "CacheEvict")).ifPresent(operations::add);
         Stream.concat(
                         Stream.of(method.getAnnotationsByType(CacheInvalidate.class))
                                 .map(CacheInvalidate::cacheName),
@@ -143,6 +138,39 @@ final class CachedMethods {
                                 .map(CacheInvalidateAll::cacheName))
                 .forEach(cache -> operations.add(new Operation(method, Set.of(cache), false)));
         return operations;
+    }
+
+    /** Returns the operation that stores a method's result. Right after an eviction of its key, that is an update. */
+    private static Optional<Operation> resultOf(Method method) {
+        CacheResult result = method.getAnnotation(CacheResult.class);
+        if (result == null) {
+            return ofSpring(method, "Cacheable").or(() -> ofSpring(method, "CachePut"));
+        }
+        boolean isRead = Stream.of(method.getAnnotationsByType(CacheInvalidate.class))
+                .noneMatch(each ->
+                        each.cacheName().equals(result.cacheName()) && each.keyGenerator() == result.keyGenerator());
+        return Optional.of(new Operation(method, Set.of(result.cacheName()), isRead));
+    }
+
+    /** The extension for Spring's annotations replaces them with Quarkus's, but not in the class file. */
+    private static Optional<Operation> ofSpring(Method method, String name) {
+        return Stream.of(method.getAnnotations())
+                .filter(each -> each.annotationType().getName().equals("org.springframework.cache.annotation." + name))
+                .findAny()
+                .map(each -> new Operation(method, cacheNames(each), name.equals("Cacheable")));
+    }
+
+    private static Set<String> cacheNames(Annotation annotation) {
+        try {
+            Set<String> names = new HashSet<>();
+            for (String member : List.of("value", "cacheNames")) {
+                Collections.addAll(names, (String[])
+                        annotation.annotationType().getMethod(member).invoke(annotation));
+            }
+            return names;
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot read the cache names of " + annotation, e);
+        }
     }
 
     private static List<Method> methodsOf(Class<?> bean) {
