@@ -9,8 +9,11 @@ import java.util.function.Supplier;
 /** The buyers of a shop. Each buyer starts its next sale when the previous one has ended. */
 enum Load {
     LONE("1 in flight"),
+    FOUR_ITEMS("4 items"),
     ITEMS("16 items"),
     HOT("16 on one item"),
+    /** Like {@link #HOT}, but in four clients, as in four instances. One client would pass the lock on locally. */
+    HOT_CLIENTS("4 clients on one item"),
 
     /** Like {@link #ITEMS}, but each sale locks a new name, as an application does that locks order IDs. */
     NEW_NAMES("new names"),
@@ -22,7 +25,10 @@ enum Load {
     NEW_NAMES_IN_TURN("new names in turn");
 
     /** The loads whose rates are measured. */
-    static final List<Load> TIMED = List.of(LONE, ITEMS, HOT, NEW_NAMES);
+    static final List<Load> TIMED = List.of(LONE, FOUR_ITEMS, ITEMS, HOT, HOT_CLIENTS, NEW_NAMES);
+
+    /** The loads that also have a {@code Metric}. */
+    static final List<Load> WITH_METRICS = List.of(LONE, ITEMS, HOT, NEW_NAMES);
 
     private final String title;
 
@@ -34,6 +40,11 @@ enum Load {
         return title;
     }
 
+    /** Returns the number of checkouts among which the buyers are divided. */
+    int clients() {
+        return this == HOT_CLIENTS ? 4 : 1;
+    }
+
     /** Returns the buyers, each of which supplies the order of its next sale. */
     List<Supplier<Order>> buyers(Items items) {
         List<Integer> ids = items.ids();
@@ -42,7 +53,8 @@ enum Load {
         return switch (this) {
             case LONE -> List.of(buyerOf(ids.get(0)));
             case ITEMS -> ids.stream().map(Load::buyerOf).toList();
-            case HOT -> Collections.nCopies(ids.size(), buyerOf(ids.get(0)));
+            case FOUR_ITEMS -> ids.stream().limit(4).map(Load::buyerOf).toList();
+            case HOT, HOT_CLIENTS -> Collections.nCopies(ids.size(), buyerOf(ids.get(0)));
             case NEW_NAMES ->
                 ids.stream()
                         .<Supplier<Order>>map(item -> () -> items.withNewName(item))

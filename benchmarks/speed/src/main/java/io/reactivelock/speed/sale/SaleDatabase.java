@@ -28,7 +28,7 @@ record SaleDatabase(Servers servers, String note, long pid, Runnable stop) imple
 
     private static SaleDatabase postgres(String redis) {
         PostgresServer server =
-                PostgresServer.start(Map.of("fsync", "on", "synchronous_commit", "on", "max_connections", "600"));
+                PostgresServer.start(Map.of("fsync", "on", "synchronous_commit", "on", "max_connections", "1200"));
         return new SaleDatabase(
                 new Servers(Product.POSTGRESQL, server.r2dbcUrl(), redis),
                 "The server is " + server.description() + ", with `fsync=on`.",
@@ -42,7 +42,7 @@ record SaleDatabase(Servers servers, String note, long pid, Runnable stop) imple
             throw new BenchmarkException("Cannot run the sale on " + product.title() + ": " + reason + ".");
         });
         MySqlServer server = MySqlServer.start(
-                flavour, "--innodb-flush-log-at-trx-commit=1", "--sync-binlog=1", "--max-connections=600");
+                flavour, "--innodb-flush-log-at-trx-commit=1", "--sync-binlog=1", "--max-connections=1200");
         return new SaleDatabase(
                 new Servers(product, server.newDatabase().r2dbcMariadbUrl(), redis),
                 "The server is " + server.description() + ", and each commit waits for the disk.",

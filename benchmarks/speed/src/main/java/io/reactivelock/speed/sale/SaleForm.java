@@ -79,9 +79,9 @@ public enum SaleForm {
      */
     boolean bears(Load load) {
         return switch (load) {
-            case HOT -> this != NO_LOCK && this != SHEDLOCK;
+            case HOT, HOT_CLIENTS -> this != NO_LOCK && this != SHEDLOCK;
             case NEW_NAMES, NEW_NAMES_IN_TURN -> this != ENFORCED;
-            case LONE, ITEMS, IN_TURN -> true;
+            case LONE, FOUR_ITEMS, ITEMS, IN_TURN -> true;
         };
     }
 

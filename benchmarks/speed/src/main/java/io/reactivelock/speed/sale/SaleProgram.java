@@ -34,7 +34,9 @@ final class SaleProgram {
                 program.shops(route).put(form, shop);
                 shop.sell(Load.LONE, 1);
                 shop.sell(Load.ITEMS, 6 * Items.COUNT);
-                Stream.of(Load.HOT, Load.NEW_NAMES).filter(shop::bears).forEach(load -> shop.sell(load, Items.COUNT));
+                Stream.of(Load.HOT, Load.HOT_CLIENTS, Load.NEW_NAMES)
+                        .filter(shop::bears)
+                        .forEach(load -> shop.sell(load, Items.COUNT));
             }));
             return true;
         }

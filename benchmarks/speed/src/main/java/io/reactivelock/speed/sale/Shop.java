@@ -2,7 +2,16 @@ package io.reactivelock.speed.sale;
 
 import io.reactivelock.speed.harness.BenchmarkException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 
 /** A subject with its own items. Closing it fails unless the database has stored exactly the confirmed sales. */
 final class Shop implements AutoCloseable {
@@ -10,7 +19,9 @@ final class Shop implements AutoCloseable {
 
     private final SaleForm form;
     private final Items items;
-    private final Checkout checkout;
+    private final Servers servers;
+    private final List<Checkout> checkouts = new ArrayList<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
     private long confirmed;
 
     /** Opens a shop with new items. */
@@ -21,7 +32,8 @@ final class Shop implements AutoCloseable {
     Shop(SaleForm form, Servers servers, Items items) {
         this.form = form;
         this.items = items;
-        this.checkout = form.open(servers);
+        this.servers = servers;
+        checkouts.add(form.open(servers));
     }
 
     boolean bears(Load load) {
@@ -42,7 +54,7 @@ final class Shop implements AutoCloseable {
      */
     long sellUpTo(Load load, int sales, Stopwatch watch, Duration limit) {
         AtomicInteger asked = new AtomicInteger();
-        long sold = checkout.sell(load.buyers(items), () -> {
+        long sold = sell(load, () -> {
             int earlier = asked.getAndIncrement();
             return earlier < (watch.isWithin(limit) ? sales : 1);
         });
@@ -50,9 +62,29 @@ final class Shop implements AutoCloseable {
         return sold;
     }
 
+    /** Opens further checkouts at the first sale of a load that needs them. */
+    private long sell(Load load, BooleanSupplier another) {
+        List<Supplier<Order>> buyers = load.buyers(items);
+        if (load.clients() == 1) {
+            return checkouts.getFirst().sell(buyers, another);
+        }
+        while (checkouts.size() < load.clients()) {
+            checkouts.add(form.open(servers));
+        }
+        List<List<Supplier<Order>>> groups = buyers.stream()
+                .gather(Gatherers.windowFixed(buyers.size() / load.clients()))
+                .toList();
+        List<CompletableFuture<Long>> ends = IntStream.range(0, groups.size())
+                .mapToObj(i ->
+                        CompletableFuture.supplyAsync(() -> checkouts.get(i).sell(groups.get(i), another), threads))
+                .toList();
+        return ends.stream().mapToLong(CompletableFuture::join).sum();
+    }
+
     @Override
     public void close() {
-        checkout.close();
+        threads.shutdown();
+        checkouts.forEach(Checkout::close);
         long stored = items.storedSales();
         if (stored != confirmed) {
             throw new BenchmarkException(form + " confirmed " + confirmed + " sales, but stored " + stored + ".");

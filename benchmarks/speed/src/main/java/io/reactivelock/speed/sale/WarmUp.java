@@ -22,8 +22,8 @@ record WarmUp(double seconds, List<Double> compilerShares) {
             List.of("-XX:CICompilerCount=6", "-XX:Tier4InvocationThreshold=1500", "-XX:Tier4CompileThreshold=4500");
 
     /** Concurrent sales are the fastest, but lone and waiting callers run code of their own. */
-    private static final Map<Load, Integer> LAP =
-            new EnumMap<>(Map.of(Load.LONE, 100, Load.ITEMS, 200, Load.HOT, 250, Load.NEW_NAMES, 200));
+    private static final Map<Load, Integer> LAP = new EnumMap<>(
+            Map.of(Load.LONE, 100, Load.ITEMS, 200, Load.HOT, 150, Load.HOT_CLIENTS, 100, Load.NEW_NAMES, 200));
 
     /** The optimising compiler takes a method only after 1,500 calls, so an earlier lull means nothing. */
     private static final int FEWEST_LAPS = 4;

@@ -134,9 +134,10 @@ class ShopTest {
             shop.sell(Load.LONE, 2);
             shop.sell(Load.ITEMS, 32);
             shop.sell(form.bears(Load.HOT) ? Load.HOT : Load.IN_TURN, 32);
+            shop.sell(form.bears(Load.HOT_CLIENTS) ? Load.HOT_CLIENTS : Load.FOUR_ITEMS, 32);
         }
 
-        assertThat(items.storedSales()).isEqualTo(66);
+        assertThat(items.storedSales()).isEqualTo(98);
         String lock = Order.of(items.ids().get(0)).lockName();
         assertThat(servers.jdbc().queryForList("SELECT 1 FROM fencing_guard WHERE resource = ?", lock))
                 .hasSize(form == form.baseline() || UNGUARDED.contains(form) ? 0 : 1);
