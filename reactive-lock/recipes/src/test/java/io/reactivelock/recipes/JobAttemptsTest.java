@@ -364,6 +364,19 @@ class JobAttemptsTest {
         }
 
         @Test
+        void aCallerStaysOpenIfItsNestedJobCouldNotStart() {
+            LockedJob nightly = LockedJob.create(new Instance().client(), LockRequest.of("nightly"), "pod")
+                    .attempts(5);
+            Instance broken = new Instance();
+            broken.fault = Optional.of(Kind.PERMANENT);
+            Mono<String> call = nightly.oncePer(
+                    DAY,
+                    _ -> broken.job().oncePer(DAY, JobAttemptsTest.this::run).onErrorComplete());
+
+            assertThatIllegalStateException().isThrownBy(call::block).withMessageContaining("its call of 'report'");
+        }
+
+        @Test
         void aCallerCompletesIfItHasRepeatedItsFailedNestedJob() {
             LockedJob nightly = LockedJob.create(new Instance().client(), LockRequest.of("nightly"), "pod")
                     .attempts(5);
