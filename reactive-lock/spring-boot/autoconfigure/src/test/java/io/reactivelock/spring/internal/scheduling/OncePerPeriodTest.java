@@ -3,6 +3,7 @@ package io.reactivelock.spring.internal.scheduling;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.eventually;
 import static io.reactivelock.Waiting.waitUntil;
+import static io.reactivelock.spring.locked.LockedContexts.withLocks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -543,6 +544,28 @@ class OncePerPeriodTest {
 
         @Locked(name = "tenant:#{#id}", period = "#{#day}")
         public void remind(String id, LocalDate day) {}
+    }
+
+    static class NamedByMethod {
+        @Locked(name = "job:#{#root.method.name}:#{#id}", period = "#{#day}")
+        public String bill(String id, LocalDate day) {
+            return "billed";
+        }
+
+        @Locked(name = "job:#{#root.method.name}:#{#id}", period = "#{#day}")
+        public String remind(String id, LocalDate day) {
+            return "reminded";
+        }
+    }
+
+    @Test
+    void twoJobsCanShareATemplateThatNamesTheirMethods() {
+        withLocks().withUserConfiguration(NamedByMethod.class).run(context -> {
+            NamedByMethod jobs = context.getBean(NamedByMethod.class);
+            LocalDate day = LocalDate.of(2027, 1, 1);
+
+            assertThat(List.of(jobs.bill("a", day), jobs.remind("a", day))).containsExactly("billed", "reminded");
+        });
     }
 
     @Test
