@@ -1,12 +1,10 @@
 package shop;
 
-import org.springframework.cache.annotation.Cacheable;
-import org.springframework.cache.annotation.CachePut;
-import io.quarkus.cache.CacheInvalidate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
+import io.quarkus.cache.CacheInvalidate;
 import io.quarkus.cache.CacheInvalidateAll;
 import io.quarkus.cache.CacheResult;
 import io.quarkus.rest.client.reactive.Url;
@@ -35,6 +33,9 @@ import org.eclipse.microprofile.rest.client.inject.RestClient;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
+import org.springframework.cache.annotation.Cacheable;
 
 @QuarkusTestResource(value = ShopServers.class, restrictToAnnotatedClass = true)
 class ResultCacheTest {
@@ -94,7 +95,13 @@ class ResultCacheTest {
             return "none";
         }
 
-        @Cacheable("sold")
+        @CachePut("issued")
+        @CacheEvict(cacheNames = "counted", allEntries = true)
+        String reset(String user) {
+            return "none";
+        }
+
+        @Cacheable("counted")
         String soldInSpringStyle(String key) throws SQLException {
             return query(pool, "SELECT sold FROM item");
         }

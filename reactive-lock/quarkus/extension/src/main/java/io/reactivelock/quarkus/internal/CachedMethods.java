@@ -130,7 +130,8 @@ final class CachedMethods {
 
     private static List<Operation> operationsOf(Method method) {
         List<Operation> operations = new ArrayList<>();
-        resultOf(method).or(() -> ofSpring(method, "CacheEvict")).ifPresent(operations::add);
+        resultOf(method).ifPresent(operations::add);
+        ofSpring(method, "CacheEvict").ifPresent(operations::add);
         Stream.concat(
                         Stream.of(method.getAnnotationsByType(CacheInvalidate.class))
                                 .map(CacheInvalidate::cacheName),
