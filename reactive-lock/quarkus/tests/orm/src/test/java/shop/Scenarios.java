@@ -1,6 +1,5 @@
 package shop;
 
-import java.util.concurrent.CompletionStage;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quarkus.scheduler.Scheduled;
 import io.reactivelock.FencingToken;
@@ -17,6 +16,7 @@ import jakarta.transaction.Transactional.TxType;
 import jakarta.ws.rs.POST;
 import jakarta.ws.rs.Path;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 
 /** The locked methods that {@link ShopTest} needs beside the shop's own. */
 @Path("/scenarios")
