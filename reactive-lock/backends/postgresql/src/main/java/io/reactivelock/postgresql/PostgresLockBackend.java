@@ -71,6 +71,9 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     private final HandOffClaimer claimer;
     private final PostgresRenewal renewal;
 
+    /** Created with the backend, because the first use of {@link LockCalls} blocks. (G1) */
+    private final SqlCall<Boolean> script = LockCalls.createSchema();
+
     /** The names that this client has recently released without waiters. Such a lock probably has a free row. */
     private final RecentNames freed = new RecentNames();
 
@@ -153,7 +156,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         // A pooled session may still be in the schema that its last borrower has selected.
         return Mono.usingWhen(
                         Mono.fromSupplier(this::newConnections),
-                        own -> own.onDedicated(LockCalls.createSchema()),
+                        own -> own.onDedicated(script),
                         PostgresConnections::close)
                 .then();
     }
