@@ -86,6 +86,7 @@ class PropertyWarningsTest {
                 "--reactive-lock.fencing.silence-limit=0",
                 "--reactive-lock.profiles.jobs.lease-time=PT1M",
                 "--reactive-lock.fencing=",
+                "--reactive-lock.fencing.required=true",
                 "--reactive-lock.fencing.exclude[0]=a",
                 "--reactivelock.seed=1")) {
             assertThat(context.getBean(LockClient.class).options().maxWaiters()).isEqualTo(5);
