@@ -43,7 +43,8 @@ final class ShopProcess implements AutoCloseable {
     Sale request(String method, String sku) throws IOException {
         Socket socket = new Socket(HOST, shop.port);
         socket.setSoTimeout((int) TIMEOUT.toMillis());
-        String request = "POST /checkout/" + method + "/" + sku + " HTTP/1.1\r\nHost: shop\r\nContent-Length: 0\r\n\r\n";
+        String request = "POST /checkout/" + method + "/" + sku + " HTTP/1.1\r\nHost: " + HOST
+                + "\r\nContent-Length: 0\r\n\r\n";
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         return new Sale(socket);
     }
