@@ -1,12 +1,8 @@
 package io.reactivelock.spring.migration;
 
 import io.reactivelock.sql.internal.MigrationSession;
-import java.sql.Connection;
 import liquibase.integration.spring.SpringLiquibase;
 import org.flywaydb.core.Flyway;
-import org.jspecify.annotations.Nullable;
-import org.springframework.aot.hint.RuntimeHints;
-import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -14,7 +10,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.context.annotation.Role;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
@@ -22,7 +17,6 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 @AutoConfiguration
 @ConditionalOnClass({DelegatingDataSource.class, MigrationSession.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@ImportRuntimeHints(MigrationAutoConfiguration.ProxyHints.class)
 final class MigrationAutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)
@@ -42,13 +36,6 @@ final class MigrationAutoConfiguration {
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
         static LiquibasePostProcessor reactiveLockLiquibaseSessions(ConfigurableListableBeanFactory beans) {
             return new LiquibasePostProcessor(beans);
-        }
-    }
-
-    static final class ProxyHints implements RuntimeHintsRegistrar {
-        @Override
-        public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
-            hints.proxies().registerJdkProxy(Connection.class);
         }
     }
 }
