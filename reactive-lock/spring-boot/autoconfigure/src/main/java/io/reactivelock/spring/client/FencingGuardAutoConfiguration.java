@@ -31,18 +31,15 @@ import reactor.core.publisher.Mono;
 @ConditionalOnClass({R2dbcFencingGuard.class, ConnectionFactory.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
-@EnableConfigurationProperties({FencingGuardProperties.class, ReactiveLockProperties.class})
+@EnableConfigurationProperties(FencingGuardProperties.class)
 @Import(StartUp.DatabaseInitializationOrder.class)
 public final class FencingGuardAutoConfiguration {
     FencingGuardAutoConfiguration() {}
 
     @Bean(GuardSchema.R2DBC)
     PrimaryR2dbcGuard r2dbcGuardSchema(
-            ConfigurableListableBeanFactory beans,
-            ConnectionFactory pool,
-            FencingGuardProperties properties,
-            ReactiveLockProperties all) {
-        return new PrimaryR2dbcGuard(beans, pool, properties, all.initializeSchema());
+            ConfigurableListableBeanFactory beans, ConnectionFactory pool, FencingGuardProperties properties) {
+        return new PrimaryR2dbcGuard(beans, pool, properties);
     }
 
     /** Supplies the guard to {@code @Locked} methods, which look this bean up by name. */

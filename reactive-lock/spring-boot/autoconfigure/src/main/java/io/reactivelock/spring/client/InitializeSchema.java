@@ -12,18 +12,21 @@ enum InitializeSchema {
     /** The schema is verified at startup, and created or updated if it is missing or outdated. */
     ALWAYS;
 
-    /**
-     * @param own the setting for one schema, which overrides this general setting
-     */
-    boolean isAlwaysUnless(@Nullable InitializeSchema own) {
-        return (own == null ? this : own) == ALWAYS;
+    /** @param own the setting for one schema, which overrides the general one */
+    static boolean isAlways(BeanFactory beans, @Nullable InitializeSchema own) {
+        return chosen(beans, own) != NEVER;
     }
 
     /** Returns whether the application has chosen a mode itself, for one schema or for all. */
     static boolean isSetExplicitly(BeanFactory beans, @Nullable InitializeSchema own) {
+        return chosen(beans, own) != null;
+    }
+
+    private static @Nullable InitializeSchema chosen(BeanFactory beans, @Nullable InitializeSchema own) {
         return own != null
-                || StrippingBindHandler.binder(beans.getBean("environment", Environment.class))
+                ? own
+                : StrippingBindHandler.binder(beans.getBean("environment", Environment.class))
                         .bind("reactive-lock.initialize-schema", InitializeSchema.class)
-                        .isBound();
+                        .orElse(null);
     }
 }

@@ -39,12 +39,16 @@ final class LockSchema implements SmartInitializingSingleton {
     }
 
     /**
-     * Registers the backend. Call it only after the application's migrations have run.
+     * Registers the backend, unless the application creates its schema. Call it only after the application's
+     * migrations have run.
      *
      * @param pool the backend's {@code DataSource} or {@code ConnectionFactory}
      * @param own the mode that the application has set for this schema
      */
     void manage(LockBackend backend, Mono<Void> createSchema, Object pool, @Nullable InitializeSchema own) {
+        if (!InitializeSchema.isAlways(beans, own)) {
+            return;
+        }
         SchemaInstaller installer =
                 new SchemaInstaller(beans, SqlSchema.LOCKS, pool, InitializeSchema.isSetExplicitly(beans, own));
         SchemaSetUp script = new SchemaSetUp(installer.install(SqlSchema.creatingForLocks(createSchema)));

@@ -44,7 +44,7 @@ import org.springframework.util.ClassUtils;
 @Conditional({LocksRedisUrl.RedisIsNotChosen.class, MySqlLockAutoConfiguration.MySqlIsSelected.class})
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
-@EnableConfigurationProperties({MySqlLockProperties.class, ReactiveLockProperties.class})
+@EnableConfigurationProperties(MySqlLockProperties.class)
 @Import(StartUp.DatabaseInitializationOrder.class)
 public final class MySqlLockAutoConfiguration {
     MySqlLockAutoConfiguration() {}
@@ -59,13 +59,10 @@ public final class MySqlLockAutoConfiguration {
     @Bean
     @Description("the database of the ConnectionFactory")
     @DependsOnDatabaseInitialization
-    MySqlLockBackend reactiveLockBackend(
-            ConnectionFactory pool, MySqlLockProperties properties, ReactiveLockProperties all, LockSchema schema) {
+    MySqlLockBackend reactiveLockBackend(ConnectionFactory pool, MySqlLockProperties properties, LockSchema schema) {
         ConnectionFactory factory = SqlDatabase.MYSQL.requireForLocks(pool);
         MySqlLockBackend backend = properties.configured(MySqlLockBackend.create(factory));
-        if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
-            schema.manage(backend, backend.createSchema(), factory, properties.initializeSchema());
-        }
+        schema.manage(backend, backend.createSchema(), factory, properties.initializeSchema());
         return backend;
     }
 

@@ -36,7 +36,7 @@ import org.springframework.context.annotation.Lazy;
 @Conditional(LocksRedisUrl.RedisIsNotChosen.class)
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
-@EnableConfigurationProperties({PostgresLockProperties.class, ReactiveLockProperties.class})
+@EnableConfigurationProperties(PostgresLockProperties.class)
 @Import(StartUp.DatabaseInitializationOrder.class)
 public final class PostgresLockAutoConfiguration {
     PostgresLockAutoConfiguration() {}
@@ -52,12 +52,10 @@ public final class PostgresLockAutoConfiguration {
     @Description("the database of the ConnectionFactory")
     @DependsOnDatabaseInitialization
     PostgresLockBackend reactiveLockBackend(
-            ConnectionFactory pool, PostgresLockProperties properties, ReactiveLockProperties all, LockSchema schema) {
+            ConnectionFactory pool, PostgresLockProperties properties, LockSchema schema) {
         ConnectionFactory factory = SqlDatabase.POSTGRESQL.requireForLocks(pool);
         PostgresLockBackend backend = properties.configured(PostgresLockBackend.create(factory));
-        if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
-            schema.manage(backend, backend.createSchema(), factory, properties.initializeSchema());
-        }
+        schema.manage(backend, backend.createSchema(), factory, properties.initializeSchema());
         return backend;
     }
 }

@@ -50,10 +50,10 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
     private volatile boolean isRetrying;
     private volatile boolean lacksSchema;
 
-    PrimaryGuard(ConfigurableListableBeanFactory beans, FencingGuardProperties properties, InitializeSchema all) {
+    PrimaryGuard(ConfigurableListableBeanFactory beans, FencingGuardProperties properties) {
         this.beans = beans;
         this.properties = properties;
-        this.createsSchema = all.isAlwaysUnless(properties.initializeSchema());
+        this.createsSchema = InitializeSchema.isAlways(beans, properties.initializeSchema());
         this.areLocksInMemory = FencingPolicy.toleratesMissingGuard(beans);
         this.isRequired = !properties.enforce().isEmpty();
     }

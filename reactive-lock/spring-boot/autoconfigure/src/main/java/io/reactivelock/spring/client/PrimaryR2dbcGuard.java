@@ -39,11 +39,8 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
     private final Supplier<R2dbcFencingGuard> unobserved;
 
     PrimaryR2dbcGuard(
-            ConfigurableListableBeanFactory beans,
-            ConnectionFactory pool,
-            FencingGuardProperties properties,
-            InitializeSchema all) {
-        super(beans, properties, all);
+            ConfigurableListableBeanFactory beans, ConnectionFactory pool, FencingGuardProperties properties) {
+        super(beans, properties);
         this.guards = new Guards(pool, beans.getBeanClassLoader());
         this.unavailableReason = SingletonSupplier.of(guards::whyUnavailable);
         this.options = properties.options();
