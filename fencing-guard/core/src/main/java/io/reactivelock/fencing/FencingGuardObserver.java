@@ -1,11 +1,9 @@
 package io.reactivelock.fencing;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.turns.CombinedObserver;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
-import reactor.core.Exceptions;
 
 /**
  * A listener for the events of a fencing guard, for metrics, traces and logs. Register it with
@@ -102,55 +100,7 @@ public interface FencingGuardObserver {
         return switch (all.size()) {
             case 0 -> NONE;
             case 1 -> all.get(0);
-            default -> combined(all);
+            default -> new CombinedObserver(all);
         };
-    }
-
-    private static FencingGuardObserver combined(List<FencingGuardObserver> observers) {
-        return new FencingGuardObserver() {
-            @Override
-            public void advanced(String resource, FencingToken token, Duration took) {
-                callEach(observers, observer -> observer.advanced(resource, token, took));
-            }
-
-            @Override
-            public void refused(StaleTokenException refusal) {
-                callEach(observers, observer -> observer.refused(refusal));
-            }
-
-            @Override
-            public void retried(StaleTokenException refusal) {
-                callEach(observers, observer -> observer.retried(refusal));
-            }
-
-            @Override
-            public void failed(FencingGuardException failure) {
-                callEach(observers, observer -> observer.failed(failure));
-            }
-
-            @Override
-            public void sessionEnded(String resource, long session) {
-                callEach(observers, observer -> observer.sessionEnded(resource, session));
-            }
-
-            @Override
-            public void requestEnded(String consumer, RequestOutcome outcome) {
-                callEach(observers, observer -> observer.requestEnded(consumer, outcome));
-            }
-        };
-    }
-
-    private static void callEach(List<FencingGuardObserver> observers, Consumer<FencingGuardObserver> event) {
-        List<Throwable> failures = new ArrayList<>();
-        for (FencingGuardObserver observer : observers) {
-            try {
-                event.accept(observer);
-            } catch (Throwable failure) { // includes Error, and the checked exceptions that Kotlin can throw
-                failures.add(failure);
-            }
-        }
-        if (!failures.isEmpty()) {
-            throw failures.size() == 1 ? Exceptions.propagate(failures.get(0)) : Exceptions.multiple(failures);
-        }
     }
 }
