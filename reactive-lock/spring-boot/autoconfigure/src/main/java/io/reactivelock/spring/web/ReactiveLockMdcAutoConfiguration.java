@@ -3,10 +3,8 @@ package io.reactivelock.spring.web;
 import io.micrometer.context.ContextRegistry;
 import io.micrometer.context.ThreadLocalAccessor;
 import io.reactivelock.Lease;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
-import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -24,26 +22,12 @@ public final class ReactiveLockMdcAutoConfiguration {
     /** Called by Spring. */
     ReactiveLockMdcAutoConfiguration() {}
 
+    /** The registry is JVM-wide and keeps one accessor per key, so a later application replaces this one. */
     @Bean
-    LeaseMdcRegistration reactiveLockLeaseMdcRegistration() {
-        return new LeaseMdcRegistration(ContextRegistry.getInstance());
-    }
-
-    /** Registration of {@link LeaseMdc}. The registry is JVM-wide, so the accessor is removed on shutdown. */
-    static final class LeaseMdcRegistration implements DisposableBean {
-        private final ContextRegistry registry;
-        private final LeaseMdc accessor = new LeaseMdc();
-
-        LeaseMdcRegistration(ContextRegistry registry) {
-            this.registry = registry;
-            registry.registerThreadLocalAccessor(accessor);
-        }
-
-        /** Removes the accessor, unless an application that started later has replaced it. */
-        @Override
-        public void destroy() {
-            registry.removeThreadLocalAccessor(accessor.retire());
-        }
+    LeaseMdc reactiveLockLeaseMdc() {
+        LeaseMdc accessor = new LeaseMdc();
+        ContextRegistry.getInstance().registerThreadLocalAccessor(accessor);
+        return accessor;
     }
 
     /**
@@ -57,18 +41,9 @@ public final class ReactiveLockMdcAutoConfiguration {
 
         private static final ThreadLocal<@Nullable Lease> CURRENT = new ThreadLocal<>();
 
-        private volatile Object key = Lease.class;
-
         @Override
         public Object key() {
-            return key;
-        }
-
-        /** Switches to a unique key. Before context-propagation 1.2.1, only a string key can be removed. */
-        String retire() {
-            String unique = UUID.randomUUID().toString();
-            key = unique;
-            return unique;
+            return Lease.class;
         }
 
         @Override

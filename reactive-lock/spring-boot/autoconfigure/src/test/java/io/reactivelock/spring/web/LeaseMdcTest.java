@@ -3,14 +3,11 @@ package io.reactivelock.spring.web;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.micrometer.context.ContextRegistry;
-import io.micrometer.context.ThreadLocalAccessor;
 import io.reactivelock.ChangesJvm;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spring.web.ReactiveLockMdcAutoConfiguration.LeaseMdc;
-import io.reactivelock.spring.web.ReactiveLockMdcAutoConfiguration.LeaseMdcRegistration;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -50,18 +47,6 @@ class LeaseMdcTest {
             assertThat(MDC.get(LeaseMdc.LOCK)).isNull();
             assertThat(MDC.get(LeaseMdc.TOKEN)).isNull();
         });
-    }
-
-    @Test
-    void removesOnlyItsOwnAccessor() {
-        ContextRegistry registry = new ContextRegistry();
-        LeaseMdcRegistration earlier = new LeaseMdcRegistration(registry);
-        LeaseMdcRegistration later = new LeaseMdcRegistration(registry);
-
-        earlier.destroy();
-        assertThat(registry.getThreadLocalAccessors()).singleElement().returns(Lease.class, ThreadLocalAccessor::key);
-        later.destroy();
-        assertThat(registry.getThreadLocalAccessors()).isEmpty();
     }
 
     private Mono<Void> recordMdc(Lease lease) {

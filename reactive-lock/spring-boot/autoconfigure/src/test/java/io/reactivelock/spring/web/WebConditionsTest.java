@@ -71,21 +71,17 @@ class WebConditionsTest {
     }
 
     @Test
-    void registersTheMdcAccessorWhileTheApplicationRuns() {
-        web.run(context -> assertThat(isRegistered()).isTrue());
-        assertThat(isRegistered()).isFalse();
+    void registersTheMdcAccessor() {
+        web.run(context -> assertThat(ContextRegistry.getInstance().getThreadLocalAccessors())
+                .contains(context.getBean(LeaseMdc.class)));
     }
 
     @Test
     void registersNoMdcAccessorIfDisabledOrUnavailable() {
         web.withPropertyValues("reactive-lock.mdc.enabled=false")
-                .run(context -> assertThat(isRegistered()).isFalse());
+                .run(context -> assertThat(context).doesNotHaveBean(LeaseMdc.class));
         web.withClassLoader(new FilteredClassLoader("io.micrometer.context"))
                 .run(context ->
                         assertThat(context).hasNotFailed().doesNotHaveBean(ReactiveLockMdcAutoConfiguration.class));
-    }
-
-    private static boolean isRegistered() {
-        return ContextRegistry.getInstance().getThreadLocalAccessors().stream().anyMatch(LeaseMdc.class::isInstance);
     }
 }
