@@ -3,29 +3,30 @@ package io.reactivelock.spring.actuate;
 import io.reactivelock.operate.page.PageReply;
 import io.reactivelock.operate.page.PageRequest;
 import io.reactivelock.spring.actuate.LocksPage.Csrf;
-import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
+import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.http.HttpHeaders;
 import org.springframework.security.web.csrf.CsrfToken;
-import org.springframework.web.HttpRequestHandler;
-import org.springframework.web.context.request.async.DeferredResult;
-import org.springframework.web.context.request.async.WebAsyncManager;
-import org.springframework.web.context.request.async.WebAsyncUtils;
 import org.springframework.web.filter.ServerHttpObservationFilter;
+import org.springframework.web.servlet.function.HandlerFunction;
+import org.springframework.web.servlet.function.RouterFunctions;
+import org.springframework.web.servlet.function.ServerRequest;
+import org.springframework.web.servlet.function.ServerResponse;
 import org.springframework.web.servlet.handler.AbstractHandlerMapping;
 import reactor.core.publisher.Mono;
 
 /** The web page on Spring MVC. A write to a slow browser would block a thread, so the page polls for its updates. */
 final class ServletPageMapping extends AbstractHandlerMapping {
     /** Each request to the store has a timeout of its own. */
-    private static final long NO_TIMEOUT = 0;
+    private static final Duration NO_TIMEOUT = Duration.ZERO;
 
     private static final String CSRF_ATTRIBUTE = "org.springframework.security.web.csrf.CsrfToken";
 
@@ -43,35 +44,27 @@ final class ServletPageMapping extends AbstractHandlerMapping {
     protected @Nullable Object getHandlerInternal(HttpServletRequest request) {
         boolean served = initLookupPath(request).equals(path)
                 && page.serves(request.getMethod(), request.getQueryString(), accept(request));
-        return served ? (HttpRequestHandler) this::handle : null;
+        if (!served) {
+            return null;
+        }
+        ServerHttpObservationFilter.findObservationContext(request)
+                .ifPresent(observation -> observation.setPathPattern(path));
+        request.setAttribute(RouterFunctions.REQUEST_ATTRIBUTE, ServerRequest.create(request, List.of()));
+        return (HandlerFunction<ServerResponse>) call -> handle(call.servletRequest());
     }
 
     private static String accept(HttpServletRequest request) {
         return String.join(",", Collections.list(request.getHeaders(HttpHeaders.ACCEPT)));
     }
 
-    /** Runs twice for a request: to start the work, and to write its reply. */
-    private void handle(HttpServletRequest request, HttpServletResponse response) throws IOException, ServletException {
-        ServerHttpObservationFilter.findObservationContext(request)
-                .ifPresent(observation -> observation.setPathPattern(path));
-        WebAsyncManager async = WebAsyncUtils.getAsyncManager(request);
-        if (async.hasConcurrentResult()) {
-            Object result = async.getConcurrentResult();
-            async.clearConcurrentResult();
-            write(result, response);
-        } else if (LocksPage.asksForUpdates(accept(request))) {
-            response.setStatus(HttpServletResponse.SC_NO_CONTENT); // tells the browser not to connect again
-        } else {
-            start(request, response, async);
+    private ServerResponse handle(HttpServletRequest request) throws IOException {
+        if (LocksPage.asksForUpdates(accept(request))) {
+            return ServerResponse.noContent().build(); // tells the browser not to connect again
         }
-    }
-
-    private void start(HttpServletRequest request, HttpServletResponse response, WebAsyncManager async)
-            throws IOException, ServletException {
         byte[] body = request.getInputStream().readNBytes(PageRequest.MAX_BODY_BYTES + 1);
         if (body.length > PageRequest.MAX_BODY_BYTES) {
-            response.sendError(HttpServletResponse.SC_REQUEST_ENTITY_TOO_LARGE);
-            return;
+            return ServerResponse.status(HttpServletResponse.SC_REQUEST_ENTITY_TOO_LARGE)
+                    .build();
         }
         Mono<PageReply> reply = page.respond(
                 new PageRequest(
@@ -81,14 +74,7 @@ final class ServletPageMapping extends AbstractHandlerMapping {
                         new String(body, StandardCharsets.UTF_8)),
                 new Caller(request),
                 csrf(request));
-        DeferredResult<PageReply> result = new DeferredResult<>(NO_TIMEOUT);
-        async.setAsyncWebRequest(WebAsyncUtils.createAsyncWebRequest(request, response));
-        try {
-            async.startDeferredResultProcessing(result);
-        } catch (Exception e) {
-            throw new ServletException("the page's request cannot be handled asynchronously", e);
-        }
-        reply.subscribe(result::setResult, result::setErrorResult);
+        return ServerResponse.async(reply.map(ServletPageMapping::responseOf), NO_TIMEOUT);
     }
 
     /** The attribute exists only with Spring Security, so the cast loads no missing class. */
@@ -101,14 +87,12 @@ final class ServletPageMapping extends AbstractHandlerMapping {
         return new Csrf(token.getHeaderName(), token.getToken());
     }
 
-    private static void write(@Nullable Object result, HttpServletResponse response)
-            throws IOException, ServletException {
-        if (!(result instanceof PageReply reply)) {
-            throw new ServletException("the page's request failed", (Throwable) result);
-        }
-        response.setStatus(reply.status());
-        reply.headers().forEach(response::setHeader);
-        response.getOutputStream().write(reply.body().getBytes(StandardCharsets.UTF_8));
+    private static ServerResponse responseOf(PageReply reply) {
+        return ServerResponse.status(reply.status()).build((_, response) -> {
+            reply.headers().forEach(response::setHeader);
+            response.getOutputStream().write(reply.body().getBytes(StandardCharsets.UTF_8));
+            return null; // no view
+        });
     }
 
     private record Caller(HttpServletRequest request) implements SecurityContext {
