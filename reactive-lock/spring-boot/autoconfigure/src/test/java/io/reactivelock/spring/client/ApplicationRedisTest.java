@@ -231,7 +231,7 @@ class ApplicationRedisTest {
                         "cache", LettuceConnectionFactory.class, () -> lettuce("redis://cache.example"))
                 .withBean("sessions", RedisConnectionFactory.class, () -> lettuce("redis://sessions.example"));
 
-        two.run(refused("several Redis connection factories (cache, sessions)", "@Primary"));
+        two.run(refused("connection factory among [cache, sessions]", "@Primary"));
         two.withPropertyValues("reactive-lock.redis.url=redis://localhost:1")
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(LockRedisClient.class));
         // the application names this address, and its locks have been there so far
@@ -348,13 +348,13 @@ class ApplicationRedisTest {
     @DisplayName("and never to localhost: startup fails if the address is unknown")
     void failsToStartIfTheAddressIsUnknown() {
         withoutLettuce(ApplicationRedisTest::unknown)
-                .run(refused("does not expose its address", "spring.data.redis.url"));
+                .run(refused("no single Lettuce or Jedis", "spring.data.redis.url"));
         withoutLettuce(ApplicationRedisTest::unknown)
                 .withPropertyValues("spring.data.redis.timeout=7s")
-                .run(refused("does not expose its address", "spring.data.redis.url"));
+                .run(refused("no single Lettuce or Jedis", "spring.data.redis.url"));
         runner.withPropertyValues("spring.data.redis.client-type=jedis")
                 .withClassLoader(new FilteredClassLoader("redis.clients.jedis"))
-                .run(refused("has no Redis connection factory", "spring.data.redis.url"));
+                .run(refused("connection factory among []", "spring.data.redis.url"));
         // connection details, as a test container supplies them
         withoutLettuce(ApplicationRedisTest::unknown)
                 .withBean(DataRedisConnectionDetails.class, () -> new DataRedisConnectionDetails() {

@@ -39,7 +39,6 @@ final class ApplicationRedis {
     static final String CONFIGURATION = "configuration";
 
     private static final Logger LOG = Loggers.getLogger(ApplicationRedis.class);
-    private static final String ACTION = "Set reactive-lock.redis.url=redis://HOST:6379.";
 
     private final ConfigurableListableBeanFactory beans;
     private final RedisSettings settings;
@@ -72,22 +71,12 @@ final class ApplicationRedis {
     }
 
     private static StartupException unknownServer(Map<String, Object> factories) {
-        if (factories.size() > 1) {
-            return new StartupException(
-                    "The application has several Redis connection factories (" + String.join(", ", factories.keySet())
-                            + "), none of them is @Primary, and spring.data.redis sets no address, so the Redis"
-                            + " for the locks is unknown.",
-                    ACTION + " Or mark one of the factories as @Primary.");
-        }
-        String factory = factories.isEmpty()
-                ? "has no Redis connection factory"
-                : "has a Redis connection factory that does not expose its address ("
-                        + factories.values().iterator().next().getClass().getName() + ")";
         return new StartupException(
-                "The application " + factory + ", and spring.data.redis sets no address, so the Redis for the locks is"
-                        + " unknown.",
-                ACTION + " Or set spring.data.redis.url. In a test, @AutoConfigureReactiveLock from"
-                        + " reactive-lock-spring-boot-test provides in-memory locks.");
+                "The Redis for the locks is unknown, because spring.data.redis sets no address, and the application has"
+                        + " no single Lettuce or Jedis connection factory among " + factories.keySet() + ".",
+                "Set reactive-lock.redis.url=redis://HOST:6379 or spring.data.redis.url, or mark one such factory as"
+                        + " @Primary. In a test, @AutoConfigureReactiveLock from reactive-lock-spring-boot-test"
+                        + " provides in-memory locks.");
     }
 
     /** Looks up both interfaces, because a bean method may declare either one and return a Lettuce factory. */
