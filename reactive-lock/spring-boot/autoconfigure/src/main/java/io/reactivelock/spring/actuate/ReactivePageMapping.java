@@ -28,19 +28,14 @@ import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebHandler;
 import reactor.core.publisher.Mono;
 
-/** The web page on WebFlux, with live updates as server-sent events. */
-final class ReactivePageMapping implements HandlerMapping, Ordered {
+/**
+ * The web page on WebFlux, with live updates as server-sent events.
+ *
+ * @param path null if a filter hides the endpoint
+ */
+record ReactivePageMapping(LocksPage page, @Nullable String path) implements HandlerMapping, Ordered {
     private static final boolean HAS_SECURITY = ClassUtils.isPresent(
             "org.springframework.security.web.server.csrf.CsrfToken", ReactivePageMapping.class.getClassLoader());
-
-    private final LocksPage page;
-    private final @Nullable String path;
-
-    /** @param path null if a filter hides the endpoint */
-    ReactivePageMapping(LocksPage page, @Nullable String path) {
-        this.page = page;
-        this.path = path;
-    }
 
     @Override
     public int getOrder() {

@@ -15,15 +15,9 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /** Fails startup if a lease time reaches the configured cleanup age, or an SQL guard bean would ignore that age. */
-final class CleanupAgeCheck implements BeanPostProcessor, SmartInitializingSingleton {
+record CleanupAgeCheck(ConfigurableListableBeanFactory beans) implements BeanPostProcessor, SmartInitializingSingleton {
     private static final boolean HAS_JDBC = OptionalClasses.has("io.reactivelock.fencing.jdbc.JdbcFencingGuard");
     private static final boolean HAS_R2DBC = OptionalClasses.has("io.reactivelock.fencing.r2dbc.R2dbcFencingGuard");
-
-    private final ConfigurableListableBeanFactory beans;
-
-    CleanupAgeCheck(ConfigurableListableBeanFactory beans) {
-        this.beans = beans;
-    }
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {

@@ -17,13 +17,7 @@ import org.springframework.scheduling.TaskScheduler;
  * destroyed, and their leases need the client's connections until then. Spring cannot infer this dependency, because
  * nothing is injected. (C13)
  */
-final class ShutdownOrder implements ApplicationListener<ContextClosedEvent> {
-    private final ConfigurableListableBeanFactory beans;
-
-    ShutdownOrder(ConfigurableListableBeanFactory beans) {
-        this.beans = beans;
-    }
-
+record ShutdownOrder(ConfigurableListableBeanFactory beans) implements ApplicationListener<ContextClosedEvent> {
     @Override
     public void onApplicationEvent(ContextClosedEvent event) {
         for (String client : beans.getBeanNamesForType(LockClient.class, false, false)) {

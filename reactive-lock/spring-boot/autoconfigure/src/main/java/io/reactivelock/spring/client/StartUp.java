@@ -63,20 +63,9 @@ final class StartUp {
      * Runner that connects to the backend before the application's own runners start and before it reports ready. On a
      * busy machine, connecting would use up much of the first acquire's wait time.
      */
-    static final class LockWarmUp implements ApplicationRunner, Ordered {
+    record LockWarmUp(Supplier<LockClient> client, BooleanSupplier isUsed, WarmUp warmUp, Duration timeout)
+            implements ApplicationRunner, Ordered {
         private static final Logger LOG = Loggers.getLogger(LockWarmUp.class);
-
-        private final Supplier<LockClient> client;
-        private final BooleanSupplier isUsed;
-        private final WarmUp warmUp;
-        private final Duration timeout;
-
-        LockWarmUp(Supplier<LockClient> client, BooleanSupplier isUsed, WarmUp warmUp, Duration timeout) {
-            this.isUsed = isUsed;
-            this.client = client;
-            this.warmUp = warmUp;
-            this.timeout = timeout;
-        }
 
         @Override
         public int getOrder() {
@@ -112,15 +101,9 @@ final class StartUp {
      * Creates database initializers before the beans that depend on them. It must not be a configuration class: Spring
      * evaluates the conditions of all importers of such a class at the first of them, before their pools exist.
      */
-    static final class DatabaseInitializationOrder implements ImportSelector {
+    record DatabaseInitializationOrder(ClassLoader classes) implements ImportSelector {
         private static final String CONFIGURER =
                 "org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer";
-
-        private final ClassLoader classes;
-
-        DatabaseInitializationOrder(ClassLoader classes) {
-            this.classes = classes;
-        }
 
         @Override
         public String[] selectImports(AnnotationMetadata importer) {

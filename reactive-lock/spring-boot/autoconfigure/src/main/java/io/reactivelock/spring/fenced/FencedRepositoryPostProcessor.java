@@ -23,14 +23,8 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransactionManager;
 
 /** Post-processor that adds the fencing advice to {@link Fenced} R2DBC repositories before they are proxied. */
-final class FencedRepositoryPostProcessor implements BeanPostProcessor {
+record FencedRepositoryPostProcessor(ConfigurableListableBeanFactory beans) implements BeanPostProcessor {
     private static final String OPERATIONS = "entityOperations";
-
-    private final ConfigurableListableBeanFactory beans;
-
-    FencedRepositoryPostProcessor(ConfigurableListableBeanFactory beans) {
-        this.beans = beans;
-    }
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String beanName) {

@@ -23,19 +23,12 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** Resolver that answers lock and guard exceptions in Spring MVC with RFC 9457 problem details. */
-final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvcConfigurer {
+record ProblemResolver(LockWebProperties properties, ServerResponse.Context converters)
+        implements HandlerExceptionResolver, Ordered, WebMvcConfigurer {
     private static final Logger LOG = Loggers.getLogger(ProblemResolver.class);
 
     /** The resolver for the application's exception handlers has order 0. */
     private static final int AFTER_EXCEPTION_HANDLERS = 1;
-
-    private final LockWebProperties properties;
-    private final ServerResponse.Context converters;
-
-    ProblemResolver(LockWebProperties properties, ServerResponse.Context converters) {
-        this.properties = properties;
-        this.converters = converters;
-    }
 
     @Override
     public int getOrder() {

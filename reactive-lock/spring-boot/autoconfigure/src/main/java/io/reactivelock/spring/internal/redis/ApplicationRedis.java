@@ -34,19 +34,11 @@ import reactor.util.Loggers;
  * {@code spring.data.redis} must set it. Otherwise startup fails, because two instances that guessed different servers
  * could both hold the same lock.
  */
-final class ApplicationRedis {
+record ApplicationRedis(ConfigurableListableBeanFactory beans, RedisSettings settings) {
     static final String CREATE_CLIENT = "createClient";
     static final String CONFIGURATION = "configuration";
 
     private static final Logger LOG = Loggers.getLogger(ApplicationRedis.class);
-
-    private final ConfigurableListableBeanFactory beans;
-    private final RedisSettings settings;
-
-    ApplicationRedis(ConfigurableListableBeanFactory beans, RedisSettings settings) {
-        this.beans = beans;
-        this.settings = settings;
-    }
 
     /**
      * Creates a client with the settings of the application's factory.
