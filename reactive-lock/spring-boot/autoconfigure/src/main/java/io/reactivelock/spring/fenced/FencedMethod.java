@@ -166,10 +166,8 @@ record FencedMethod(
 
     private UnfencedWriteException unfenced(String missing) {
         return new UnfencedWriteException(
-                name + " is @Fenced, but there is " + missing + " in the Reactor Context: "
-                        + (result.hasContext()
-                                ? "subscribe to it inside withLock, or in a @Locked method"
-                                : "its return type carries no Context; return a Mono or a Flux"),
+                name + " is @Fenced, but there is " + missing + " in the Reactor Context: return a Mono or a Flux, and"
+                        + " subscribe to it inside withLock, or in a @Locked method",
                 null);
     }
 
@@ -180,10 +178,6 @@ record FencedMethod(
      *     publisher's value
      */
     record WriteResult(@Nullable ReactiveAdapter adapter) {
-        /** The types that pass the subscriber's Reactor Context on. RxJava and other libraries do not. */
-        private static final Set<String> WITH_CONTEXT = Set.of(
-                Mono.class.getName(), Flux.class.getName(), Publisher.class.getName(), "kotlinx.coroutines.flow.Flow");
-
         /**
          * @throws IllegalStateException if the method is not reactive
          */
@@ -200,12 +194,6 @@ record FencedMethod(
                                 + method.getReturnType().getSimpleName());
             }
             return new WriteResult(adapter);
-        }
-
-        /** {@return whether the write can see the subscriber's Reactor Context, and so its lease} */
-        boolean hasContext() {
-            return adapter == null
-                    || WITH_CONTEXT.contains(adapter.getReactiveType().getName());
         }
 
         boolean isMany() {

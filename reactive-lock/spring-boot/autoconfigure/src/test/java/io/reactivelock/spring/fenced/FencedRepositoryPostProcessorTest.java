@@ -160,7 +160,7 @@ class FencedRepositoryPostProcessorTest {
                                 sku, lease -> Mono.from(shop.rx.deleteById(sku).toFlowable()))
                         .block(PATIENCE))
                 .isInstanceOf(UnfencedWriteException.class)
-                .hasMessageEndingWith("its return type carries no Context; return a Mono or a Flux");
+                .hasMessageContaining("return a Mono or a Flux");
 
         assertThat(shop.units(sku)).isEqualTo(5);
         assertThat(shop.rx.existsById(sku).blockingGet()).isTrue();
