@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
 /** Exception for a server or setting that prevents startup. It carries the text of the failure analysis. */
-public final class StartupException extends IllegalStateException {
+public class StartupException extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
     private static final String IN_A_TEST =
@@ -25,7 +25,7 @@ public final class StartupException extends IllegalStateException {
         this(description, description, action, null);
     }
 
-    private StartupException(String message, String description, String action, @Nullable Throwable cause) {
+    protected StartupException(String message, String description, String action, @Nullable Throwable cause) {
         super(message, cause);
         this.description = description;
         this.action = action;

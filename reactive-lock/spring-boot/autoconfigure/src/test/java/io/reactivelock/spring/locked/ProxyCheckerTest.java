@@ -213,7 +213,7 @@ class ProxyCheckerTest {
             InvalidLockedException refusal = refusal(context);
             assertThat(refusal)
                     .hasMessageContainingAll("(\"job\") on ", why, otherwise)
-                    .hasMessageEndingWith(refusal.action());
+                    .hasMessageEndingWith(refusal.analysis().getAction());
         });
         assertThat(RUNS).isEmpty();
     }

@@ -32,10 +32,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.diagnostics.FailureAnalysis;
-import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.core.io.support.SpringFactoriesLoader;
-import org.springframework.core.io.support.SpringFactoriesLoader.FailureHandler;
 import org.springframework.http.ResponseEntity;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -439,13 +436,10 @@ class LockedChecksTest {
 
     private static FailureAnalysis analysis(@Nullable Throwable startupFailure) {
         Throwable failure = Objects.requireNonNull(startupFailure, "the application started");
-        return SpringFactoriesLoader.forDefaultResourceLocation(LockedChecksTest.class.getClassLoader())
-                .load(FailureAnalyzer.class, FailureHandler.handleMessage((others, failed) -> {}))
-                .stream()
-                .filter(InvalidLockedException.Analyzer.class::isInstance)
-                .map(analyzer -> analyzer.analyze(failure))
-                .findFirst()
-                .orElseThrow();
+        while (!(failure instanceof InvalidLockedException)) {
+            failure = Objects.requireNonNull(failure.getCause(), "another failure");
+        }
+        return ((InvalidLockedException) failure).analysis();
     }
 
     @Test
