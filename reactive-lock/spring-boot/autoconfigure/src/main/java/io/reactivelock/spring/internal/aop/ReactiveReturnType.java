@@ -74,17 +74,8 @@ public record ReactiveReturnType(
         return new ReactiveReturnType(flow, true, null);
     }
 
-    /** Invokes a single-value method, and turns an exception that it throws into an error signal. */
-    Mono<Object> proceed(ProxyMethodInvocation call) {
-        try {
-            return Mono.from(toPublisher(LockedMethod.proceed(call)));
-        } catch (Throwable e) {
-            return Mono.error(e);
-        }
-    }
-
-    /** Like {@link #proceed}, for any number of values. */
-    public Flux<Object> proceedMany(ProxyMethodInvocation call) {
+    /** Invokes the method, and turns an exception that it throws into an error signal. */
+    public Flux<Object> proceed(ProxyMethodInvocation call) {
         try {
             return Flux.from(toPublisher(LockedMethod.proceed(call)));
         } catch (Throwable e) {

@@ -41,7 +41,7 @@ record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
         ReactiveReturnType returnType = ReactiveReturnType.of(method);
         Flux<Object> values = Flux.using(
                 () -> registry.join(election),
-                joined -> joined.result().thenMany(invokeReactive(election, () -> returnType.proceedMany(call))),
+                joined -> joined.result().thenMany(invokeReactive(election, () -> returnType.proceed(call))),
                 joined -> joined.end().run());
         return returnType.fromPublisher(returnType.isMultiValue() ? values : values.singleOrEmpty());
     }
