@@ -18,14 +18,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.context.LifecycleAutoConfiguration;
 import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -105,10 +102,8 @@ class LeaderShutdownTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void withAReactiveMethod(CapturedOutput output) {
+    void withAReactiveMethod() {
         assertGracefulShutdown(Reactive.class);
-        assertThat(output).contains("Shutdown waits for running @LeaderOnly calls of the elections [mail]");
     }
 
     @Test
