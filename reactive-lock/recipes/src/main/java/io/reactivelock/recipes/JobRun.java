@@ -2,7 +2,6 @@ package io.reactivelock.recipes;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,19 +29,5 @@ public record JobRun(
         CANCELLED,
         /** The lease was lost and the work cancelled, because {@code maxHold} ended or the backend was unreachable. */
         LOST
-    }
-
-    /**
-     * Creates a run. Only the duration may be null.
-     *
-     * @param instance the name of the instance that ran the job
-     * @param started the start time, by the server's clock
-     * @param outcome how the run ended
-     * @param duration how long the run took, or null if it is unfinished
-     */
-    public JobRun {
-        Objects.requireNonNull(instance, "instance");
-        Objects.requireNonNull(started, "started");
-        Objects.requireNonNull(outcome, "outcome");
     }
 }

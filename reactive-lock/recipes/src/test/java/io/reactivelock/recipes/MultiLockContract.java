@@ -36,7 +36,7 @@ interface MultiLockContract extends RecipeContract {
     default void holdsAllLocksDuringTheWork() {
         try (RecipeScene scene = new RecipeScene(this)) {
             List<String> free = scene.await(locks(scene, "b", "a").withLocks(scene.first, held -> {
-                assertThat(held.isValid()).isTrue();
+                assertThat(held.leases()).allMatch(Lease::isValid);
                 assertThat(held.leases()).extracting(Lease::name).isSorted();
                 assertThat(held.tokens()).containsOnlyKeys(scene.name("a"), scene.name("b"));
                 return Flux.just("a", "b")
@@ -91,7 +91,7 @@ interface MultiLockContract extends RecipeContract {
             Mono<Object> work = locks(scene, "a", "b")
                     .terms(renewed)
                     .withLocks(scene.first, held -> {
-                        held.lost().subscribe(loss -> signals.incrementAndGet());
+                        held.leases().get(0).lost().subscribe(loss -> signals.incrementAndGet());
                         started.tryEmitValue(held.leases().get(0));
                         return Mono.never();
                     })

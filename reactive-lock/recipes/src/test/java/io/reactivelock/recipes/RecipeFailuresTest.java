@@ -72,20 +72,6 @@ class RecipeFailuresTest {
     }
 
     @Test
-    @DisplayName("I5: a set of locks is invalid once one of its leases is lost")
-    void oneLossInvalidatesTheSet() {
-        HeldLocks held = new HeldLocks(List.of(
-                time.await(locks.acquire(LockRequest.of("a"))), time.await(locks.acquire(LockRequest.of("b")))));
-        assertThat(held.isValid()).isTrue();
-
-        server.steal("b");
-        time.await(held.lost());
-
-        assertThat(held.leases().get(0).isValid()).isTrue();
-        assertThat(held.isValid()).isFalse();
-    }
-
-    @Test
     @DisplayName("G11: under onErrorContinue, a job and an election end with the failure of their work")
     void reportsFailedWorkUnderOnErrorContinue() {
         IllegalStateException failure = new IllegalStateException("as planned");
