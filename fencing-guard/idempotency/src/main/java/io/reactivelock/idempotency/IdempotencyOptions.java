@@ -310,13 +310,13 @@ public final class IdempotencyOptions {
     }
 
     private IdempotencyOptions with(Consumer<Values> change) {
-        Values copy = values.copy();
+        Values copy = values.clone();
         change.accept(copy);
         return new IdempotencyOptions(copy);
     }
 
     /** Changes only before the final field of its options publishes it. */
-    private static final class Values {
+    private static final class Values implements Cloneable {
         String consumer = "idempotency-key";
         boolean required = false;
         Set<String> methods = Set.of("POST", "PATCH");
@@ -334,25 +334,13 @@ public final class IdempotencyOptions {
         CanonicalBody canonicalBody = CanonicalBody.json();
         FencingGuardObserver observer = FencingGuardObserver.NONE;
 
-        Values copy() {
-            Values copy = new Values();
-            copy.consumer = consumer;
-            copy.required = required;
-            copy.methods = methods;
-            copy.maxKeyLength = maxKeyLength;
-            copy.maxRequestBody = maxRequestBody;
-            copy.maxResponseBody = maxResponseBody;
-            copy.expiry = expiry;
-            copy.sweepInterval = sweepInterval;
-            copy.maxWait = maxWait;
-            copy.timeLimit = timeLimit;
-            copy.storeServerErrors = storeServerErrors;
-            copy.maxRunning = maxRunning;
-            copy.maxQueueTime = maxQueueTime;
-            copy.maxMemory = maxMemory;
-            copy.canonicalBody = canonicalBody;
-            copy.observer = observer;
-            return copy;
+        @Override
+        public Values clone() {
+            try {
+                return (Values) super.clone();
+            } catch (CloneNotSupportedException e) {
+                throw new AssertionError(e);
+            }
         }
     }
 }
