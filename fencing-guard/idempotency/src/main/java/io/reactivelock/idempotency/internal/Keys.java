@@ -3,15 +3,25 @@ package io.reactivelock.idempotency.internal;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The syntax of the header: a string of RFC 8941, as the draft demands, or the bare text that most clients send. */
 public final class Keys {
     public static final String HEADER = "Idempotency-Key";
 
+    /** Printable ASCII, in which quotes and backslashes are escaped. */
+    private static final String CHARACTERS = "(?:[ !#-\\[\\]-~]|\\\\[\"\\\\])*+";
+
     /** The parameters of an item, which the draft does not define. Each value is a string, bytes, or one word. */
-    private static final Pattern PARAMETERS = Pattern.compile("(?:; *+[a-z*][a-z0-9_.*-]*+"
-            + "(?:=(?:\"(?:[ !#-\\[\\]-~]|\\\\[\"\\\\])*+\"|:[\\w+/=]*+:|[\\w!#$%&'*+.^`|~:/?@-]++))?+)*+");
+    private static final String PARAMETERS = "(?:; *+[a-z*][a-z0-9_.*-]*+(?:=(?:\"" + CHARACTERS
+            + "\"|:[\\w+/=]*+:|[\\w!#$%&'*+.^`|~:/?@-]++))?+)*+";
+
+    private static final Pattern QUOTED = Pattern.compile("\"(" + CHARACTERS + ")\"" + PARAMETERS);
+    private static final Pattern ESCAPE = Pattern.compile("\\\\(.)");
+
+    /** Excludes a comma, with which a proxy joins repeated headers. */
+    private static final Pattern BARE = Pattern.compile("[!-~&&[^\",\\\\]]*+");
 
     private Keys() {}
 
@@ -33,8 +43,7 @@ public final class Keys {
                     Problem.Type.KEY_INVALID,
                     "A request must have one Idempotency-Key header, but had " + values.size() + ".");
         }
-        String value = values.get(0).trim();
-        String key = value.startsWith("\"") ? unquoted(value) : bare(value);
+        String key = keyOf(values.get(0).trim());
         if (key.isEmpty() || key.length() > options.maxKeyLength()) {
             throw new Problem(
                     Problem.Type.KEY_INVALID,
@@ -44,41 +53,15 @@ public final class Keys {
         return Optional.of(key);
     }
 
-    /** Rejects a comma, with which a proxy joins repeated headers. */
-    private static String bare(String value) {
-        if (!value.chars().allMatch(c -> isPrintable(c) && " \",\\".indexOf(c) < 0)) {
-            throw malformed();
+    private static String keyOf(String value) {
+        if (BARE.matcher(value).matches()) {
+            return value;
         }
-        return value;
-    }
-
-    private static String unquoted(String value) {
-        StringBuilder key = new StringBuilder();
-        boolean isEscaped = false;
-        for (int i = 1; i < value.length(); i++) {
-            char c = value.charAt(i);
-            boolean isSpecial = c == '"' || c == '\\';
-            if (isEscaped ? isSpecial : isPrintable(c) && !isSpecial) {
-                key.append(c);
-                isEscaped = false;
-            } else if (c == '\\') {
-                isEscaped = true;
-            } else if (c == '"'
-                    && PARAMETERS.matcher(value).region(i + 1, value.length()).matches()) {
-                return key.toString();
-            } else {
-                break;
-            }
+        Matcher quoted = QUOTED.matcher(value);
+        if (quoted.matches()) {
+            return ESCAPE.matcher(quoted.group(1)).replaceAll("$1");
         }
-        throw malformed();
-    }
-
-    private static boolean isPrintable(int c) {
-        return c >= ' ' && c <= '~';
-    }
-
-    private static Problem malformed() {
-        return new Problem(
+        throw new Problem(
                 Problem.Type.KEY_INVALID,
                 "The Idempotency-Key must be printable ASCII: one quoted string, or a text without"
                         + " spaces, commas, quotes and backslashes.");
