@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.r2dbc.connection.ConnectionHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
 import reactor.core.publisher.Mono;
@@ -146,6 +147,6 @@ final class RequestConnection extends ConnectionHolder implements R2dbcLeases.Gu
         } else if (name.equals("createSavepoint")) {
             participants.trackSavepoint();
         }
-        return WriteTracker.call(delegate, method, arguments);
+        return AopUtils.invokeJoinpointUsingReflection(delegate, method, arguments);
     }
 }

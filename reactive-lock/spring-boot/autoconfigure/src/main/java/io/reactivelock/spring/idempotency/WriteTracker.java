@@ -3,15 +3,14 @@ package io.reactivelock.spring.idempotency;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.fencing.internal.text.StatementKind;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.springframework.aop.support.AopUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -93,17 +92,9 @@ final class WriteTracker {
     private static <T> T watched(T target, BiFunction<Method, Object, Object> watch) {
         Class<?> type = target.getClass();
         return (T) Proxy.newProxyInstance(type.getClassLoader(), type.getInterfaces(), (proxy, method, arguments) -> {
-            Object value = call(target, method, arguments);
+            Object value = AopUtils.invokeJoinpointUsingReflection(target, method, arguments);
             Object seen = value == null ? null : watch.apply(method, value);
             return seen == target ? proxy : seen;
         });
-    }
-
-    static @Nullable Object call(Object target, Method method, Object[] arguments) throws Throwable {
-        try {
-            return method.invoke(target, arguments);
-        } catch (InvocationTargetException e) {
-            throw e.getTargetException();
-        }
     }
 }
