@@ -72,17 +72,6 @@ final class EtcdErrors {
                 && !wasNotSent(error);
     }
 
-    /**
-     * Returns whether etcd has rejected a transaction without any effect, for a reason that may concern only a part of
-     * it: too many operations, a missing lease, or a missing permission.
-     */
-    static boolean wasRejectedWhole(Throwable error) {
-        return switch (Status.fromThrowable(error).getCode()) {
-            case INVALID_ARGUMENT, NOT_FOUND, PERMISSION_DENIED -> true;
-            default -> false;
-        };
-    }
-
     /** Returns whether the member is silent, has no leader, or is only a learner. Its connection may still be open. */
     static boolean isUselessConnection(Throwable error) {
         return Status.fromThrowable(error).getCode() == Status.Code.DEADLINE_EXCEEDED

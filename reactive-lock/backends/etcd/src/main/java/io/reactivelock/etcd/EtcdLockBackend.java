@@ -101,7 +101,7 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
         keepAlive = new KeepAlive(members, keys);
         watches = new KeyWatches(members);
         leases = new LeasePool(members, keepAlive, clock);
-        entries = new LockEntries(members, keys, leases, watches, clock);
+        entries = new LockEntries(members, keys, leases, watches);
         ends = new EntryEnds(entries, clock);
         grants = new EtcdGrants(entries, leases);
         renewals = new EtcdRenewals(entries, keepAlive, ends);

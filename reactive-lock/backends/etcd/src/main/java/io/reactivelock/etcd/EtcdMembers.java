@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -68,17 +69,12 @@ final class EtcdMembers {
 
     /** Works like {@link #call}, but passes on the errors of gRPC. */
     <Q, R> Mono<R> send(MethodDescriptor<Q, R> method, Q request) {
-        return retried(sendOnce(method, request));
-    }
-
-    /** Works like {@link #send}, but leaves the retries to the caller. */
-    <Q, R> Mono<R> sendOnce(MethodDescriptor<Q, R> method, Q request) {
-        return leaveBackOff().then(Mono.create(sink -> {
+        return retried(leaveBackOff().then(Mono.create(sink -> {
             Connection connection = new Connection();
             ClientCall<Q, R> call = connection.newCall(method, timedOptions());
             ClientCalls.asyncUnaryCall(call, request, new Reply<>(sink, connection.onError(sink::error)));
             sink.onCancel(() -> call.cancel("cancelled", null));
-        }));
+        })));
     }
 
     /**
@@ -193,8 +189,14 @@ final class EtcdMembers {
         private final int member = current.get();
         private final int generation = generations.get(member);
 
+        /** Leaves the thread's gRPC context, which can be that of a served call whose end would cancel a release. */
         <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-            return REQUIRE_LEADER.interceptCall(method, options, members.get(member));
+            Context callers = Context.ROOT.attach();
+            try {
+                return REQUIRE_LEADER.interceptCall(method, options, members.get(member));
+            } finally {
+                Context.ROOT.detach(callers);
+            }
         }
 
         Consumer<Throwable> onError(Consumer<Throwable> caller) {

@@ -24,21 +24,14 @@ final class LockEntries {
     private final LeasePool leases;
     private final KeyWatches watches;
 
-    private final TxnBatcher attempts;
-
-    /** Separate from the attempts, because a full cluster rejects each request that contains one of those. (A7) */
-    private final TxnBatcher releases;
-
     /** Holders that have released successfully, so that a repeated release gets the same result. */
     private final RecentHolders released = new RecentHolders();
 
-    LockEntries(EtcdMembers members, EtcdKeys keys, LeasePool leases, KeyWatches watches, ClientClock clock) {
+    LockEntries(EtcdMembers members, EtcdKeys keys, LeasePool leases, KeyWatches watches) {
         this.members = members;
         this.keys = keys;
         this.leases = leases;
         this.watches = watches;
-        attempts = new TxnBatcher(members, clock);
-        releases = new TxnBatcher(members, clock);
     }
 
     Mono<LockState> read(String name) {
@@ -65,12 +58,11 @@ final class LockEntries {
         Compare free = TxnParts.areAbsent(keys.entries(name), keys.raised(name));
         return leases.take(name, leaseTime).flatMap(lease -> {
             // Reading the entries would walk through each deleted entry that etcd has not compacted yet.
-            TxnRequest request = put(name, holder, lease, 0)
+            TxnRequest.Builder request = put(name, holder, lease, 0)
                     .addCompare(free)
                     .addSuccess(TxnParts.get(keys.raised(name), keys.end(name)))
-                    .addFailure(readAll(name))
-                    .build();
-            return leases.attaching(attempts.send(name, request), lease, holder).map(answer -> {
+                    .addFailure(readAll(name));
+            return leases.attaching(send(name, request), lease, holder).map(answer -> {
                 settle(lease, holder, answer);
                 LockState read = LockState.of(name, answer);
                 return answer.getSucceeded() ? read.heldBy(holder, lease) : read;
@@ -151,7 +143,7 @@ final class LockEntries {
             if (lease != null) {
                 request.addFailure(TxnParts.get(keys.user(lease.id)));
             }
-            return releases.send(name, request.build())
+            return send(name, request)
                     .map(answer -> {
                         if (answer.getSucceeded() || wasReleased(answer, holder)) {
                             leases.free(holder);

@@ -1,8 +1,11 @@
 package io.reactivelock.etcd;
 
 import static io.reactivelock.Grants.holder;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Context;
+import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNotes;
@@ -96,6 +99,20 @@ class EtcdContractTest
 
         assertThatThrownBy(() -> time().await(notes.read(name).onErrorContinue((e, value) -> {})))
                 .isInstanceOf(LockBackendException.class);
+    }
+
+    @Test
+    @DisplayName("C4: the cancelled gRPC context of the subscribing thread does not cancel a release")
+    void ignoresTheSubscribersContext() throws Exception {
+        String name = LockBackendContract.newName();
+        Holder holder = holder();
+        time().await(backend().tryAcquire(EtcdFixture.command(name, holder)));
+
+        try (Context.CancellableContext ended = Context.ROOT.withCancellation()) {
+            ended.cancel(null);
+            Boolean released = ended.call(() -> time().await(backend().release(name, holder)));
+            assertThat(released).isTrue();
+        }
     }
 
     private static ForeignEntry entry(String lockName, String key, String value) {

@@ -14,7 +14,7 @@ public final class EtcdChannels {
 
     public static ManagedChannel open(String host, int port, ChannelCredentials credentials) {
         return Grpc.newChannelBuilderForAddress(host, port, credentials)
-                .maxInboundMessageSize(Integer.MAX_VALUE) // as in etcd's own client: a batch can read many long queues
+                .maxInboundMessageSize(Integer.MAX_VALUE) // as in etcd's own client: a queue can be long
                 .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
                 .build();
