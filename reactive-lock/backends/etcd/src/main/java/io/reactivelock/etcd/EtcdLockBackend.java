@@ -105,7 +105,7 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
         ends = new EntryEnds(entries, clock);
         grants = new EtcdGrants(entries, leases);
         renewals = new EtcdRenewals(entries, keepAlive, ends);
-        queue = new EtcdQueue(entries, leases, grants, clock);
+        queue = new EtcdQueue(entries, leases, grants);
         losses = new EtcdLosses(keys, leases, watches);
         notes = new EtcdNotes(members, keys, leases, clock);
         directory = new EtcdDirectory(members, keys, entries);

@@ -1,6 +1,5 @@
 package io.reactivelock.etcd;
 
-import io.etcd.jetcd.api.KeyValue;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
@@ -13,8 +12,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The waiters of this client. Each watches the entry before its own, so a release wakes only one waiter. If the deleted
- * entry was the holder's, the event grants the lock. Otherwise the waiter reads the queue to find its new predecessor.
+ * The waiters of this client. Each watches the entry before its own, so a release wakes only one waiter. That waiter
+ * reads the queue, and either has its turn or watches its new predecessor.
  *
  * <p>A waiter's etcd lease lasts a few check intervals, which limits the delay that a dead waiter causes.
  */
@@ -28,26 +27,19 @@ final class EtcdQueue {
     private final LockEntries entries;
     private final LeasePool leases;
     private final EtcdGrants grants;
-    private final ClientClock clock;
     private final SignalHub<WaitSignal> signals = new SignalHub<>();
     private final Map<Holder, Waiter> waiters = new ConcurrentHashMap<>();
 
     /**
-     * @param command the waiter's latest request
-     * @param seen the state of the lock at the waiter's last read
-     * @param watch the watch on the preceding entry
+     * @param before the holder of the preceding entry
+     * @param watch the watch on that entry
      */
-    private record Waiter(AcquireCommand command, LockState seen, Disposable watch) {
-        LockEntry before() {
-            return seen.entries().get(seen.placeOf(command.holder()) - 1);
-        }
-    }
+    private record Waiter(Holder before, Disposable watch) {}
 
-    EtcdQueue(LockEntries entries, LeasePool leases, EtcdGrants grants, ClientClock clock) {
+    EtcdQueue(LockEntries entries, LeasePool leases, EtcdGrants grants) {
         this.entries = entries;
         this.leases = leases;
         this.grants = grants;
-        this.clock = clock;
     }
 
     Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
@@ -72,15 +64,15 @@ final class EtcdQueue {
                         forget(holder);
                         return Mono.just(new AttemptResult.Busy(state.remaining()));
                     }
-                    awaitTurn(state, command);
+                    awaitTurn(state, holder);
                     return queued(state, holder, checkInterval);
                 });
     }
 
     private Mono<AttemptResult> queued(LockState state, Holder holder, Duration checkInterval) {
         int place = state.placeOf(holder);
-        Mono<AttemptResult> queued = Mono.fromSupplier(() -> new AttemptResult.Queued(
-                state.remaining(), checkAfter(checkInterval, place), Duration.ofNanos(clock.nanos())));
+        Mono<AttemptResult> queued =
+                Mono.just(new AttemptResult.Queued(state.remaining(), checkAfter(checkInterval, place), null));
         return state.justWritten()
                 ? queued
                 : leases.renew(state.name(), state.entries().get(place)).then(queued);
@@ -95,67 +87,32 @@ final class EtcdQueue {
     }
 
     /** Watches the entry before the waiter's own. */
-    private void awaitTurn(LockState state, AcquireCommand command) {
-        Holder holder = command.holder();
+    private void awaitTurn(LockState state, Holder holder) {
         LockEntry before = state.entries().get(state.placeOf(holder) - 1);
         waiters.compute(holder, (same, last) -> {
-            if (last != null && last.before().holder().equals(before.holder())) {
-                return new Waiter(command, state, last.watch);
+            if (last != null && last.before.equals(before.holder())) {
+                return last;
             }
             if (last != null) {
                 last.watch.dispose();
             }
-            return new Waiter(command, state, entries.watch(state, before, gone -> moveUp(holder, gone)));
+            return new Waiter(before.holder(), entries.watch(state, before, gone -> moveUp(state.name(), holder)));
         });
     }
 
     /** Handles the deletion of the waiter's predecessor. */
-    private void moveUp(Holder holder, KeyValue gone) {
-        Waiter waiter = waiters.get(holder);
-        if (waiter == null) {
-            return;
-        }
-        if (waiter.seen.isHeldBy(waiter.before().holder()) && keptItsToken(waiter, gone)) {
-            look(waiter.seen.withoutFirst(), waiter.command);
-        } else {
-            entries.read(waiter.command.name())
-                    .subscribe(state -> look(state, waiter.command), e -> signals.tell(new WaitSignal.Turn(holder)));
+    private void moveUp(String name, Holder holder) {
+        if (waiters.containsKey(holder)) {
+            entries.read(name).subscribe(state -> look(state, holder), e -> signals.tell(new WaitSignal.Turn(holder)));
         }
     }
 
-    /**
-     * Returns whether the deleted holder has left its token unchanged. A holder records a raised token in its own entry
-     * too. Returns false if etcd has compacted that entry.
-     */
-    private static boolean keptItsToken(Waiter waiter, KeyValue gone) {
-        return gone.getLease() != 0
-                && LockEntry.of(waiter.command.name(), gone).raised()
-                        == waiter.before().raised();
-    }
-
-    private void look(LockState state, AcquireCommand command) {
-        if (state.placeOf(command.holder()) > 0) {
-            awaitTurn(state, command);
-        } else if (forget(command.holder()) && state.isHeldBy(command.holder())) {
-            signals.tell(turn(state, command));
+    private void look(LockState state, Holder holder) {
+        if (state.placeOf(holder) > 0) {
+            awaitTurn(state, holder);
+        } else if (forget(holder) && state.isHeldBy(holder)) {
+            signals.tell(new WaitSignal.Turn(holder));
         }
-    }
-
-    /**
-     * Returns a hand-off for the rest of the waiter's etcd lease. If the grant needs a write first, returns only a
-     * turn.
-     */
-    private WaitSignal turn(LockState state, AcquireCommand command) {
-        Holder holder = command.holder();
-        long token = state.entries().get(0).token();
-        Duration left = leases.left(holder);
-        if (left.isNegative() || Math.max(state.raised(), command.tokenAbove()) >= token) {
-            return new WaitSignal.Turn(holder);
-        }
-        return new WaitSignal.HandOff(
-                holder,
-                new AttemptResult.Granted(token, 1, state.entries().size() > 1, left),
-                Duration.ofNanos(clock.nanos()));
     }
 
     Mono<Void> leave(String name, Holder holder) {

@@ -130,12 +130,6 @@ final class LeasePool {
                         .then());
     }
 
-    /** Returns a lower bound of the remaining TTL of the holder's entry. */
-    Duration left(Holder holder) {
-        EtcdLease lease = byHolder.get(holder);
-        return lease == null ? Duration.ZERO : lease.left(clock.nanos());
-    }
-
     /** Assigns the lease to the holder's entry, and frees the previous lease. */
     void use(EtcdLease lease, Holder holder, long revision) {
         firstUsedAt.compareAndSet(0, revision);

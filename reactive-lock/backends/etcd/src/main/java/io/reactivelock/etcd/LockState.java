@@ -68,11 +68,6 @@ record LockState(String name, long revision, List<LockEntry> entries, long raise
         return new LockState(name, revision, List.of(only), raised, raisedAt, true);
     }
 
-    /** Returns the state after the holder has left. */
-    LockState withoutFirst() {
-        return new LockState(name, revision, entries.subList(1, entries.size()), raised, raisedAt, false);
-    }
-
     /** Returns the place in the queue: 0 if the holder has the lock, -1 if its entry is missing or revoked. */
     int placeOf(Holder holder) {
         for (int i = 0; i < entries.size(); i++) {
