@@ -55,19 +55,7 @@ final class LockEntries {
      * @return the state of the lock afterwards
      */
     Mono<LockState> enterFree(String name, Holder holder, Duration leaseTime) {
-        Compare free = TxnParts.areAbsent(keys.entries(name), keys.raised(name));
-        return leases.take(name, leaseTime).flatMap(lease -> {
-            // Reading the entries would walk through each deleted entry that etcd has not compacted yet.
-            TxnRequest.Builder request = put(name, holder, lease, 0)
-                    .addCompare(free)
-                    .addSuccess(TxnParts.get(keys.raised(name), keys.end(name)))
-                    .addFailure(readAll(name));
-            return leases.attaching(send(name, request), lease, holder).map(answer -> {
-                settle(lease, holder, answer);
-                LockState read = LockState.of(name, answer);
-                return answer.getSucceeded() ? read.heldBy(holder, lease) : read;
-            });
-        });
+        return write(name, holder, leaseTime, 0, true, TxnParts.areAbsent(keys.entries(name), keys.raised(name)));
     }
 
     /**
@@ -99,7 +87,7 @@ final class LockEntries {
     private Mono<LockState> write(
             String name, Holder holder, Duration leaseTime, long raised, boolean isNew, Compare... conditions) {
         return leases.take(name, leaseTime).flatMap(lease -> {
-            RequestOp all = readAll(name);
+            RequestOp all = TxnParts.get(keys.entries(name), keys.end(name));
             TxnRequest.Builder request = put(name, holder, lease, raised).addAllCompare(List.of(conditions));
             Mono<TxnResponse> write = send(name, request.addSuccess(all).addFailure(all));
             return (isNew ? leases.attaching(write, lease, holder) : write).map(answer -> {
@@ -114,10 +102,6 @@ final class LockEntries {
                 .addSuccess(TxnParts.put(keys.entry(name, holder), LockEntry.value(lease.seconds, raised), lease.id))
                 .addSuccess(TxnParts.put(keys.user(lease.id), LockEntry.text(holder), lease.id));
         return raised > 0 ? request.addSuccess(TxnParts.put(keys.raised(name), LockEntry.text(raised), 0)) : request;
-    }
-
-    private RequestOp readAll(String name) {
-        return TxnParts.get(keys.entries(name), keys.end(name));
     }
 
     /** Assigns the etcd lease to the holder if its entry was written, and frees the lease otherwise. */

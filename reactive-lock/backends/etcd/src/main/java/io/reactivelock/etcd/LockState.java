@@ -62,12 +62,6 @@ record LockState(String name, long revision, List<LockEntry> entries, long raise
         return placeOf(holder) == 0;
     }
 
-    /** Returns the state of a free lock after the holder has entered it in this revision. */
-    LockState heldBy(Holder holder, EtcdLease lease) {
-        LockEntry only = new LockEntry(holder, revision, revision, lease.id, lease.seconds, 0, false);
-        return new LockState(name, revision, List.of(only), raised, raisedAt, true);
-    }
-
     /** Returns the place in the queue: 0 if the holder has the lock, -1 if its entry is missing or revoked. */
     int placeOf(Holder holder) {
         for (int i = 0; i < entries.size(); i++) {
