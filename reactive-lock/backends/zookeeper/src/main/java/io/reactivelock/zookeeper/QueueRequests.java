@@ -39,7 +39,6 @@ final class QueueRequests {
     private final Requests requests;
     private final CurrentSession<Session> waiters;
     private final QueueOrder order;
-    private final WriteBatcher writes;
     private final RecentSet<String> createdContainers = new RecentSet<>(KEPT_CONTAINERS);
 
     /**
@@ -61,7 +60,6 @@ final class QueueRequests {
         this.waiters = waiters;
         tokens = new LockTokens(requests);
         order = new QueueOrder(requests);
-        writes = new WriteBatcher(requests);
     }
 
     Mono<LockQueue> read(String lockName) {
@@ -70,10 +68,7 @@ final class QueueRequests {
 
     /** Reads the queue after a sync, so that it reflects all earlier requests, even if their replies were lost. */
     Mono<LockQueue> readLatest(String lockName) {
-        return Mono.defer(() -> {
-            writes.flush(LockQueue.container(lockName));
-            return sendNow(requests.catchUp()).then(sendNow(read(lockName)));
-        });
+        return Mono.defer(() -> sendNow(requests.catchUp()).then(sendNow(read(lockName))));
     }
 
     /** Sends a request without waiting for earlier replies. ZooKeeper runs the requests of a session in order. */
@@ -98,7 +93,6 @@ final class QueueRequests {
 
     private Mono<Entry> enterAndRead(String lockName, String path, CreateMode mode) {
         String container = LockQueue.container(lockName);
-        writes.flush(container);
         Mono<Created> reply = sendNow(requests.create(path, "", mode));
         Mono<Requests.Children> children = sendNow(requests.children(container));
         return reply.flatMap(created -> {
@@ -115,7 +109,7 @@ final class QueueRequests {
     /** Needs no read, because the first node of a container is alone. */
     private Mono<Entry> enterNewContainer(String lockName, Holder holder, String prefix) {
         String container = LockQueue.container(lockName);
-        return writes.createNodeIn(container, prefix)
+        return requests.createContainerWithNode(container, prefix)
                 .map(created -> new Entry(
                         new OwnNode(container, created, true),
                         new LockQueue(List.of(created.node()), false, created.transaction())))
@@ -169,13 +163,13 @@ final class QueueRequests {
 
     /** Deletes a node, and emits whether it existed. Retries until the server replies or the session ends. */
     Mono<Boolean> delete(OwnNode own) {
-        return delete(own.container, own.path);
+        return delete(own.path);
     }
 
-    private Mono<Boolean> delete(String container, String path) {
-        return writes.delete(container, path)
+    private Mono<Boolean> delete(String path) {
+        return requests.delete(path, Requests.ANY_VERSION)
                 .onErrorReturn(NoNodeException.class, false)
-                // The repeats stay out of batches, because the first request may have deleted the node.
+                // The first request may have deleted the node.
                 .onErrorResume(
                         QueueRequests::isOutcomeUnknown,
                         lost -> requests.delete(path, Requests.ANY_VERSION)
@@ -189,7 +183,7 @@ final class QueueRequests {
         return readLatest(lockName)
                 .flatMapIterable(LockQueue::nodes)
                 .filter(node -> node.holder().equals(holder) && !spared.test(node))
-                .concatMap(node -> delete(LockQueue.container(lockName), node.path(lockName)))
+                .concatMap(node -> delete(node.path(lockName)))
                 .retryWhen(UNTIL_ANSWERED)
                 .reduce(false, Boolean::logicalOr);
     }

@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.reactivelock.shared.internal.Futures;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -79,32 +78,19 @@ final class Requests {
         return create(path, "", mode).onErrorComplete(NodeExistsException.class).then();
     }
 
-    /** Returns the operations that create a container and its first node. */
-    List<Op> containerWithNode(String container, String prefix) {
-        return List.of(
+    /** Creates a container and its first node atomically, and emits that node. */
+    Mono<Created> createContainerWithNode(String container, String prefix) {
+        List<Op> operations = List.of(
                 Op.create(container, NO_DATA, acl, CreateMode.CONTAINER),
                 Op.create(prefix, NO_DATA, acl, CreateMode.EPHEMERAL_SEQUENTIAL));
+        return multi(operations).map(results -> firstNode(container, results));
     }
 
-    /** Reads the results of {@link #containerWithNode}. Only the container's result has the transaction's ID. */
-    static Created firstNode(String container, List<OpResult> results) {
+    /** Only the container's result has the transaction's ID. */
+    private static Created firstNode(String container, List<OpResult> results) {
         long transaction = ((CreateResult) results.get(0)).getStat().getCzxid();
         String onServer = ((CreateResult) results.get(1)).getPath(); // includes the chroot
         return new Created(container + onServer.substring(onServer.lastIndexOf('/')), transaction);
-    }
-
-    /** Emits the results of a transaction, or no results if the servers rejected an operation and so applied none. */
-    Mono<Optional<List<OpResult>>> tryCommit(List<Op> operations) {
-        return send(reply -> {
-            MultiCallback callback = (code, path, context, results) -> {
-                if (code != Code.OK.intValue() && results != null && !results.isEmpty()) {
-                    reply.complete(Optional.empty());
-                } else {
-                    complete(reply, code, LockQueue.ROOT, () -> Optional.of(results));
-                }
-            };
-            handle.multi(operations, callback, null);
-        });
     }
 
     /** Replaces the data of a node if it has the given version. */
@@ -221,7 +207,7 @@ final class Requests {
     }
 
     /** Runs the operations atomically. */
-    Mono<List<OpResult>> multi(List<Op> operations) {
+    private Mono<List<OpResult>> multi(List<Op> operations) {
         return send(reply -> {
             MultiCallback callback =
                     (code, path, context, results) -> complete(reply, code, failed(operations, results), () -> results);
