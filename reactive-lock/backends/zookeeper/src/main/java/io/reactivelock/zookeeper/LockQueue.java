@@ -14,12 +14,11 @@ import java.util.List;
  *
  * @param nodes the holder, followed by the waiters in order
  * @param raised whether the container stores a raised token
- * @param lastChange the ID of the last transaction that created or deleted a child of the container
  */
-record LockQueue(List<LockNode> nodes, boolean raised, long lastChange) {
+record LockQueue(List<LockNode> nodes, boolean raised) {
     static final String ROOT = "/reactive-lock";
 
-    static final LockQueue EMPTY = new LockQueue(List.of(), false, 0);
+    static final LockQueue EMPTY = new LockQueue(List.of(), false);
 
     private static final String TOKEN = "token";
 
@@ -56,7 +55,7 @@ record LockQueue(List<LockNode> nodes, boolean raised, long lastChange) {
         }
         nodes.sort(Comparator.comparingInt(LockNode::number));
         boolean raised = nodes.size() < children.names().size();
-        return new LockQueue(List.copyOf(nodes), raised, children.stat().getPzxid());
+        return new LockQueue(List.copyOf(nodes), raised);
     }
 
     static LockBackendException foreign(String lockName) {
@@ -65,11 +64,6 @@ record LockQueue(List<LockNode> nodes, boolean raised, long lastChange) {
                 Kind.PERMANENT,
                 "the node " + container(lockName) + " has foreign data or children; remove them, or use another chroot",
                 null);
-    }
-
-    /** Returns the queue after the holder has left. */
-    LockQueue withoutFirst() {
-        return new LockQueue(nodes.subList(1, nodes.size()), raised, lastChange);
     }
 
     boolean isHeldBy(Holder holder) {

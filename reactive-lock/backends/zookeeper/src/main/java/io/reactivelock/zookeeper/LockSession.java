@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Objects;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher.Event.EventType;
-import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.data.ACL;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -75,8 +74,6 @@ final class LockSession {
     private void onEvent(WatchedEvent event) {
         if (event.getType() != EventType.None) {
             places.onNodeChanged(event.getPath(), event.getType() == EventType.NodeDeleted);
-        } else if (event.getState() == KeeperState.Disconnected) {
-            places.all().forEach(Place::onDisconnected);
         }
     }
 

@@ -112,9 +112,6 @@ final class Place {
     private boolean watchSent;
     private boolean woken;
 
-    /** True if the predecessor's deletion would prove, without a read, that this node is first and its token valid. */
-    private boolean nextInLine;
-
     // The end
     private int ticksHeld;
     private boolean expired;
@@ -310,7 +307,6 @@ final class Place {
         queueOutdated = false;
         moveSent = false;
         watchSent = false;
-        nextInLine = false;
     }
 
     private void onQueue(Step step, LockQueue read) {
@@ -354,15 +350,9 @@ final class Place {
 
     private void watchPredecessor(Step step, int position) {
         String path = queue.nodes().get(position - 1).path(lockName);
-        long readAt = queue.lastChange();
         follow(path);
         watchSent = true;
-        nextInLine = position == 1;
-        send(step, () -> requests.watch(path), (next, found) -> {
-            queueOutdated |= found.isEmpty();
-            // A holder that has changed its node since the read may have raised the token.
-            nextInLine &= found.isPresent() && found.get().getMzxid() <= readAt;
-        });
+        send(step, () -> requests.watch(path), (next, exists) -> queueOutdated |= !exists);
     }
 
     private void follow(@Nullable String path) {
@@ -378,24 +368,15 @@ final class Place {
     }
 
     /** Wakes the waiter: it either has its turn now, or must follow another node. */
-    void onPredecessorChanged(String path, boolean deleted) {
+    void onPredecessorChanged(String path) {
         step(step -> {
             if (!path.equals(predecessor)) {
                 return;
             }
-            if (deleted && nextInLine && !requestPending) {
-                queue = queue.withoutFirst();
-            } else {
-                queueOutdated = true;
-            }
+            queueOutdated = true;
             follow(null);
             woken = true;
         });
-    }
-
-    /** If a node is changed and deleted while the client is disconnected, ZooKeeper reports only the deletion. */
-    void onDisconnected() {
-        step(step -> nextInLine = false);
     }
 
     void onWaitersExpired() {
@@ -469,7 +450,7 @@ final class Place {
     private void watchOwnNode(Step step, String path) {
         step.effects.add(() -> requests.watch(path)
                 .onErrorComplete()
-                .filter(found -> found.isEmpty())
+                .filter(exists -> !exists)
                 .subscribe(missing -> onNodeChanged(path, true)));
     }
 

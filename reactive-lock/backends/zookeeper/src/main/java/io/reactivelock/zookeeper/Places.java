@@ -169,7 +169,7 @@ final class Places {
         tellOwner(path, deleted);
         Place follower = followers.get(path);
         if (follower != null) {
-            follower.onPredecessorChanged(path, deleted);
+            follower.onPredecessorChanged(path);
         }
     }
 

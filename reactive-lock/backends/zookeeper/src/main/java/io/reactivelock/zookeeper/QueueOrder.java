@@ -35,9 +35,7 @@ final class QueueOrder {
                 .map(Ranked::node)
                 .collectList()
                 // A holder that has left since the listing may have raised the token.
-                .zipWhen(
-                        nodes -> isRaised(lockName),
-                        (nodes, raised) -> new LockQueue(nodes, raised, listed.lastChange()));
+                .zipWhen(nodes -> isRaised(lockName), LockQueue::new);
     }
 
     /**

@@ -7,7 +7,6 @@ import io.reactivelock.shared.internal.Futures;
 import io.reactivelock.zookeeper.Requests.Created;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
@@ -16,7 +15,6 @@ import org.apache.zookeeper.KeeperException.BadVersionException;
 import org.apache.zookeeper.KeeperException.NoNodeException;
 import org.apache.zookeeper.KeeperException.NodeExistsException;
 import org.apache.zookeeper.KeeperException.SessionExpiredException;
-import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
@@ -110,9 +108,8 @@ final class QueueRequests {
     private Mono<Entry> enterNewContainer(String lockName, Holder holder, String prefix) {
         String container = LockQueue.container(lockName);
         return requests.createContainerWithNode(container, prefix)
-                .map(created -> new Entry(
-                        new OwnNode(container, created, true),
-                        new LockQueue(List.of(created.node()), false, created.transaction())))
+                .map(created ->
+                        new Entry(new OwnNode(container, created, true), new LockQueue(List.of(created.node()), false)))
                 .onErrorResume(
                         NoNodeException.class, first -> createRoot(lockName).then(enter(lockName, holder, false)))
                 .onErrorResume(NodeExistsException.class, raced -> enter(lockName, holder, false));
@@ -154,11 +151,9 @@ final class QueueRequests {
         return requests.check(nodes.stream().map(OwnNode::path).toList());
     }
 
-    /** Reports the next change of a node to the session. A missing node has no {@code Stat}, and gets no watch. */
-    Mono<Optional<Stat>> watch(String path) {
-        return requests.read(path, true)
-                .map(data -> Optional.of(data.stat()))
-                .onErrorReturn(NoNodeException.class, Optional.empty());
+    /** Reports the next change of a node to the session. Emits false for a missing node, which gets no watch. */
+    Mono<Boolean> watch(String path) {
+        return requests.read(path, true).map(data -> true).onErrorReturn(NoNodeException.class, false);
     }
 
     /** Deletes a node, and emits whether it existed. Retries until the server replies or the session ends. */

@@ -171,7 +171,7 @@ final class Requests {
 
     /**
      * Replaces a node atomically by a node of this session. A watch on it fires with a data change, so its follower
-     * reads the queue. After a plain deletion, the follower would take the lock without a read.
+     * reads the queue. After a plain deletion, an earlier release would take the lock without a read.
      *
      * @param text the data of the new node
      * @param unchanged the path of a node that must still have the given version, or -1 to be still missing

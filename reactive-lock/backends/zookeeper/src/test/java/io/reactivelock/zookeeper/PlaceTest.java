@@ -7,9 +7,7 @@ import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.call;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
@@ -90,7 +88,7 @@ class PlaceTest {
     }
 
     @Test
-    @DisplayName("F3: the deletion of its predecessor hands the lock to a waiter, with one write and no read")
+    @DisplayName("F3: the deletion of its predecessor hands the lock to a waiter, with one read and one write")
     void handsOffTheLockWhenThePredecessorIsDeleted() {
         AcquireCommand first = enqueue(other, 0);
         AcquireCommand waiter = enqueue(backend, 0);
@@ -101,7 +99,7 @@ class PlaceTest {
 
         assertThat(get(signal)).isEqualTo(new Turn(waiter.holder()));
         assertThat(get(backend.enqueue(waiter, PATIENCE))).isInstanceOf(Granted.class);
-        assertThat(sent).containsExactly("multi");
+        assertThat(sent).containsExactly("children", "multi");
     }
 
     @Test
@@ -204,8 +202,6 @@ class PlaceTest {
         release(other, first);
 
         assertThat(get(signal)).isEqualTo(new Turn(waiter.holder()));
-        assertThatThrownBy(() -> get(backend.enqueue(waiter, PATIENCE)))
-                .hasFieldOrPropertyWithValue("kind", Kind.TRANSIENT);
         assertThat(get(backend.enqueue(waiter, PATIENCE))).isInstanceOf(Granted.class);
     }
 
