@@ -3,7 +3,6 @@ package io.reactivelock.hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.cp.CPSubsystem;
 import com.hazelcast.cp.IAtomicReference;
-import io.reactivelock.LockBackendException;
 import io.reactivelock.record.LockRecord;
 import io.reactivelock.record.RecordStore;
 import java.net.URLEncoder;
@@ -15,22 +14,17 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /** Stores each lock's record as a string in an atomic reference. */
 final class HazelcastRecordStore implements RecordStore {
-    private static final Logger LOG = Loggers.getLogger(HazelcastLockBackend.class);
     private static final String GROUP = "@reactive-lock";
     private static final int MOST_REFERENCES = 10_000;
 
     private final HazelcastInstance hazelcast;
     private final Duration timeout;
-    private final AtomicBoolean warned = new AtomicBoolean();
     private volatile boolean enabled;
 
     /** Retries share the blocking call for their name, which outlasts the timeout if the majority is lost. */
@@ -76,17 +70,7 @@ final class HazelcastRecordStore implements RecordStore {
                 .flatMap(reference -> outcome(operation.apply(reference)))
                 .doOnError(e -> references.remove(name)) // the CP group may have been recreated
                 .onErrorMap(e -> HazelcastErrors.of(name, e))
-                .timeout(timeout, Mono.error(() -> unanswered(name)))
-                .doOnSuccess(answer -> warned.set(false));
-    }
-
-    /** Warns once for each outage. */
-    private LockBackendException unanswered(String name) {
-        LockBackendException failure = HazelcastErrors.unanswered(name, timeout);
-        if (warned.compareAndSet(false, true)) {
-            LOG.warn("{}", failure.getMessage());
-        }
-        return failure;
+                .timeout(timeout, Mono.error(() -> HazelcastErrors.unanswered(name, timeout)));
     }
 
     /** Opens the reference. A cancel does not interrupt the thread, because Hazelcast would fail other calls on it. */
