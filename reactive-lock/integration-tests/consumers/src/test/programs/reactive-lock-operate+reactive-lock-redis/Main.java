@@ -12,7 +12,8 @@ class Main {
         LockClient locks = LockClient.create(backend);
         locks.connect().block(); // a cold JVM can take longer than a request may
         LockOperations operations = LockOperations.create(backend);
-        try (LockPageServer server = LockPageServer.start(LockPage.create(operations, "Redis"));
+        InetSocketAddress address = new InetSocketAddress("127.0.0.1", 0);
+        try (LockPageServer server = LockPageServer.start(LockPage.create(operations, "Redis"), address, List.of());
                 InputStream page = server.uri().toURL().openStream()) {
             System.out.println("the page has " + page.readAllBytes().length + " bytes");
         }

@@ -4,6 +4,7 @@ import io.reactivelock.operate.*;
 import io.reactivelock.operate.page.*;
 import io.reactivelock.spi.*;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 
 abstract class Preamble {
     LockBackend backend;

@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -38,7 +39,7 @@ final class DemoPage {
     private static LockPageServer serve(LockPage page) {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         try {
-            return LockPageServer.start(page, address);
+            return LockPageServer.start(page, address, List.of());
         } catch (IOException e) {
             throw new DemoException("The web page cannot be served: " + DemoFailures.reason(e) + ".", e);
         }

@@ -13,7 +13,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -96,34 +95,11 @@ public final class LockPageServer implements AutoCloseable {
     }
 
     /**
-     * Starts a read-only server on a free port of the loopback address.
-     *
-     * @param page the page
-     * @return the running server
-     * @throws IOException if no port is free
-     */
-    public static LockPageServer start(LockPage page) throws IOException {
-        return start(page, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-    }
-
-    /**
      * Starts a read-only server.
      *
      * @param page the page
      * @param address the address to listen on; port 0 takes a free port
-     * @return the running server
-     * @throws IOException if the address cannot be bound
-     */
-    public static LockPageServer start(LockPage page, InetSocketAddress address) throws IOException {
-        return start(page, address, List.of());
-    }
-
-    /**
-     * Starts a read-only server behind a proxy that keeps the browser's {@code Host}.
-     *
-     * @param page the page
-     * @param address the address to listen on; port 0 takes a free port
-     * @param hosts further names to answer to, without ports
+     * @param hosts further names to answer to, without ports, for a proxy that keeps the browser's {@code Host}
      * @return the running server
      * @throws IOException if the address cannot be bound
      */
@@ -139,21 +115,7 @@ public final class LockPageServer implements AutoCloseable {
      * @param page the page
      * @param address the address to listen on; port 0 takes a free port
      * @param operator the name under which revocations are logged; see {@link PageViewer#revokingAs}
-     * @return the running server
-     * @throws IOException if the address cannot be bound
-     */
-    public static LockPageServer startRevoking(LockPage page, InetSocketAddress address, String operator)
-            throws IOException {
-        return startRevoking(page, address, operator, List.of());
-    }
-
-    /**
-     * Starts a server that revokes, behind a proxy that keeps the browser's {@code Host}.
-     *
-     * @param page the page
-     * @param address the address to listen on; port 0 takes a free port
-     * @param operator the name under which revocations are logged
-     * @param hosts further names to answer to, without ports
+     * @param hosts further names to answer to, without ports, for a proxy that keeps the browser's {@code Host}
      * @return the running server
      * @throws IOException if the address cannot be bound
      */

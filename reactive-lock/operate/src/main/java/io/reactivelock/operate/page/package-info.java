@@ -4,7 +4,7 @@
  * <pre>{@code
  * LockPageServer serve() throws IOException {
  *     LockPage page = LockPage.create(LockOperations.create(backend).guard(guard), "Redis at locks-1");
- *     LockPageServer server = LockPageServer.start(page);
+ *     LockPageServer server = LockPageServer.start(page, new InetSocketAddress("127.0.0.1", 0), List.of());
  *     System.out.println(server.uri());
  *     return server;
  * }

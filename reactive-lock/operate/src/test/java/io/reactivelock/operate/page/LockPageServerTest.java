@@ -46,9 +46,9 @@ class LockPageServerTest {
     }
 
     @Test
-    @DisplayName("is read-only on the loopback address by default")
-    void isReadOnlyOnLoopbackByDefault() throws IOException {
-        server = LockPageServer.start(page);
+    @DisplayName("is read-only unless it was started for revoking")
+    void isReadOnlyByDefault() throws IOException {
+        server = LockPageServer.start(page, LOOPBACK, List.of());
         assertThat(InetAddress.getByName(server.uri().getHost()).isLoopbackAddress())
                 .isTrue();
         assertThat(server.uri()).hasNoFragment();
@@ -60,9 +60,9 @@ class LockPageServerTest {
     @Test
     @DisplayName("revokes only with its own key")
     void revokesOnlyWithItsOwnKey() throws IOException {
-        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller");
+        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller", List.of());
         String body = PageScene.revocation("job", grant);
-        try (LockPageServer other = LockPageServer.startRevoking(page, LOOPBACK, "m.keller")) {
+        try (LockPageServer other = LockPageServer.startRevoking(page, LOOPBACK, "m.keller", List.of())) {
             assertThat(post(key(other), body)).isEqualTo(403);
         }
         assertThat(post("", body)).isEqualTo(403);
@@ -75,7 +75,7 @@ class LockPageServerTest {
     @Test
     @DisplayName("refuses foreign host names, other paths and large bodies")
     void refusesForeignHostsOtherPathsAndLargeBodies() throws IOException {
-        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller");
+        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller", List.of());
         for (String host : List.of("other.example", "localhost.other.example", "127.0.0.1.other.example:80", "")) {
             assertThat(status(send("GET /?view=overview HTTP/1.1\r\nHost: " + host + "\r\n\r\n")))
                     .as(host)
@@ -102,7 +102,7 @@ class LockPageServerTest {
     @Test
     @DisplayName("limits its streams, serves other requests meanwhile, and frees the place of a closed stream")
     void limitsConcurrentStreams() throws IOException {
-        server = LockPageServer.start(page);
+        server = LockPageServer.start(page, LOOPBACK, List.of());
         for (int i = 0; i < LockPageServer.MAX_STREAMS; i++) {
             assertThat(status(send(STREAM))).isEqualTo(200);
         }
@@ -144,7 +144,7 @@ class LockPageServerTest {
     @DisplayName("ends its streams and threads when it closes")
     void endsItsStreamsAndThreadsOnClose() throws IOException {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        server = LockPageServer.start(page);
+        server = LockPageServer.start(page, LOOPBACK, List.of());
         Socket stream = send(STREAM);
         assertThat(status(stream)).isEqualTo(200);
         assertThat(threadsSince(before)).contains(ServerThreads.NAME, "HTTP-Dispatcher");

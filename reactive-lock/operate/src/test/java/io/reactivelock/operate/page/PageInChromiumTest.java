@@ -232,7 +232,7 @@ class PageInChromiumTest {
     @DisplayName("has no button if it is read-only, and its POST is refused")
     void refusesRevocationsIfReadOnly() throws IOException {
         Lease lease = billing.hold("order:1");
-        LockPageServer server = LockPageServer.start(LockPage.create(operations(), "Redis"));
+        LockPageServer server = LockPageServer.start(LockPage.create(operations(), "Redis"), LOOPBACK, List.of());
         cleanUp.push(server::close);
         browser.open(server.uri());
         browser.click("#rows tr");
@@ -347,7 +347,7 @@ class PageInChromiumTest {
 
     private LockPageServer serve(LockOperations operations) throws IOException {
         LockPageServer server =
-                LockPageServer.startRevoking(LockPage.create(operations, "Redis"), LOOPBACK, "m.keller");
+                LockPageServer.startRevoking(LockPage.create(operations, "Redis"), LOOPBACK, "m.keller", List.of());
         cleanUp.push(server::close);
         return server;
     }
