@@ -8,37 +8,41 @@ import java.util.Objects;
 
 /**
  * A request to revoke one grant. It names the holder and the token that the operator has seen, so it can never hit a
- * later holder. Immutable and thread-safe.
+ * later holder. Start with {@link #of}. Immutable and thread-safe.
+ *
+ * @param name the lock name
+ * @param holder the holder of the grant
+ * @param token the token of the grant
+ * @param reason the reason, for the log and other operators
+ * @param operator the operator's name
+ * @param resources the resources to fence off
+ * @param waits whether the lock stays taken until the lease would have ended
  */
 @CheckReturnValue
-public final class Revocation {
+public record Revocation(
+        String name, Holder holder, long token, String reason, String operator, List<String> resources, boolean waits) {
     private static final int MAX_TEXT = 200;
     private static final int MAX_RESOURCES = 100;
     private static final int MAX_RESOURCE_LENGTH = 512;
 
-    private final String name;
-    private final Holder holder;
-    private final long token;
-    private final String reason;
-    private final String operator;
-    private final List<String> resources;
-    private final boolean waits;
-
-    private Revocation(
-            String name,
-            Holder holder,
-            long token,
-            String reason,
-            String operator,
-            List<String> resources,
-            boolean waits) {
-        this.name = name;
-        this.holder = holder;
-        this.token = token;
-        this.reason = reason;
-        this.operator = operator;
-        this.resources = resources;
-        this.waits = waits;
+    /**
+     * Creates a request, with the limits that {@link #of}, {@link #by} and {@link #resources(List)} state.
+     *
+     * @param name the lock name
+     * @param holder the holder of the grant
+     * @param token the token of the grant
+     * @param reason the reason
+     * @param operator the operator's name
+     * @param resources the resources to fence off
+     * @param waits whether the lock stays taken until the lease would have ended
+     */
+    public Revocation {
+        name = LockRequest.of(name).name();
+        Objects.requireNonNull(holder, "holder");
+        requireLine("reason", reason);
+        requireLine("operator", operator);
+        resources = List.copyOf(resources);
+        requireResources(resources);
     }
 
     /**
@@ -51,14 +55,7 @@ public final class Revocation {
      * @return the request
      */
     public static Revocation of(String name, Holder holder, long token, String reason) {
-        return new Revocation(
-                LockRequest.of(name).name(),
-                Objects.requireNonNull(holder, "holder"),
-                token,
-                line("reason", reason),
-                "an operator",
-                List.of(name),
-                true);
+        return new Revocation(name, holder, token, reason, "an operator", List.of(name), true);
     }
 
     /**
@@ -68,7 +65,7 @@ public final class Revocation {
      * @return the new request
      */
     public Revocation by(String operator) {
-        return new Revocation(name, holder, token, reason, line("operator", operator), resources, waits);
+        return new Revocation(name, holder, token, reason, operator, resources, waits);
     }
 
     /**
@@ -79,17 +76,7 @@ public final class Revocation {
      * @return the new request
      */
     public Revocation resources(List<String> resources) {
-        if (resources.isEmpty() || resources.size() > MAX_RESOURCES) {
-            throw new IllegalArgumentException(
-                    "a revocation must have 1 to " + MAX_RESOURCES + " resources, but had " + resources.size());
-        }
-        for (String resource : resources) {
-            if (resource.isEmpty() || resource.length() > MAX_RESOURCE_LENGTH) {
-                throw new IllegalArgumentException("a resource must have 1 to " + MAX_RESOURCE_LENGTH
-                        + " characters, but had " + resource.length());
-            }
-        }
-        return new Revocation(name, holder, token, reason, operator, List.copyOf(resources), waits);
+        return new Revocation(name, holder, token, reason, operator, resources, waits);
     }
 
     /**
@@ -103,35 +90,20 @@ public final class Revocation {
         return new Revocation(name, holder, token, reason, operator, resources, false);
     }
 
-    String name() {
-        return name;
+    private static void requireResources(List<String> resources) {
+        if (resources.isEmpty() || resources.size() > MAX_RESOURCES) {
+            throw new IllegalArgumentException(
+                    "a revocation must have 1 to " + MAX_RESOURCES + " resources, but had " + resources.size());
+        }
+        for (String resource : resources) {
+            if (resource.isEmpty() || resource.length() > MAX_RESOURCE_LENGTH) {
+                throw new IllegalArgumentException("a resource must have 1 to " + MAX_RESOURCE_LENGTH
+                        + " characters, but had " + resource.length());
+            }
+        }
     }
 
-    Holder holder() {
-        return holder;
-    }
-
-    long token() {
-        return token;
-    }
-
-    String reason() {
-        return reason;
-    }
-
-    String operator() {
-        return operator;
-    }
-
-    List<String> resources() {
-        return resources;
-    }
-
-    boolean waits() {
-        return waits;
-    }
-
-    private static String line(String what, String text) {
+    private static void requireLine(String what, String text) {
         if (text.length() > MAX_TEXT || text.isBlank()) {
             throw new IllegalArgumentException("the " + what + " must have 1 to " + MAX_TEXT
                     + " characters and not be blank, but had " + text.length());
@@ -139,6 +111,5 @@ public final class Revocation {
         if (text.chars().anyMatch(Character::isISOControl)) {
             throw new IllegalArgumentException("the " + what + " must have no control characters");
         }
-        return text;
     }
 }
