@@ -1,7 +1,6 @@
 package io.reactivelock.operate;
 
 import java.time.Instant;
-import java.util.Objects;
 
 /**
  * A recent revocation or rejected write. Its texts are untrusted. Immutable and thread-safe.
@@ -14,24 +13,6 @@ import java.util.Objects;
  * @param detail the operator's reason, or the fence that rejected the write
  */
 public record LockEvent(Instant at, Kind kind, String name, long token, String actor, String detail) {
-    /**
-     * Creates an event. No argument may be null.
-     *
-     * @param at the time of the event
-     * @param kind the kind of the event
-     * @param name the revoked lock, or the resource of the write
-     * @param token the revoked or rejected token
-     * @param actor the operator, or the client whose write was rejected
-     * @param detail the operator's reason, or the fence that rejected the write
-     */
-    public LockEvent {
-        Objects.requireNonNull(at, "at");
-        Objects.requireNonNull(kind, "kind");
-        Objects.requireNonNull(name, "name");
-        Objects.requireNonNull(actor, "actor");
-        Objects.requireNonNull(detail, "detail");
-    }
-
     /** The kinds of events. */
     public enum Kind {
         /** An operator revoked a grant. */

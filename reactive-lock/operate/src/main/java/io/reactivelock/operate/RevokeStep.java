@@ -1,7 +1,5 @@
 package io.reactivelock.operate;
 
-import java.util.Objects;
-
 /**
  * One step of a revocation that has happened. Immutable and thread-safe.
  *
@@ -9,17 +7,6 @@ import java.util.Objects;
  * @param message a sentence for the operator. It quotes lock and resource names, so treat it as untrusted text
  */
 public record RevokeStep(Kind kind, String message) {
-    /**
-     * Creates a step. No argument may be null.
-     *
-     * @param kind the kind of the step
-     * @param message a sentence for the operator
-     */
-    public RevokeStep {
-        Objects.requireNonNull(kind, "kind");
-        Objects.requireNonNull(message, "message");
-    }
-
     /** The kinds of steps, in the order in which they can happen. */
     public enum Kind {
         /** A resource rejects the holder's tokens. */
