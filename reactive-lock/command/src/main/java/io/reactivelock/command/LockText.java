@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -103,11 +104,11 @@ final class LockText {
         JobRun run = job.lastRun();
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("instance", run.instance());
-        fields.put("started", run.started());
-        fields.put("outcome", run.outcome());
+        fields.put("started", run.started().toString());
+        fields.put("outcome", run.outcome().name());
         fields.put("durationMillis", millis(run.duration()));
         fields.put("attempt", job.attempt());
-        fields.put("nextAttempt", job.nextAttempt());
+        fields.put("nextAttempt", Objects.toString(job.nextAttempt(), null));
         return fields;
     }
 

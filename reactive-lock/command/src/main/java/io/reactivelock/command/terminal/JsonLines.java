@@ -1,46 +1,23 @@
 package io.reactivelock.command.terminal;
 
+import com.grack.nanojson.JsonWriter;
 import java.io.PrintStream;
-import java.io.StringWriter;
-import java.util.List;
+import java.util.HexFormat;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JsonGenerator;
-import tools.jackson.core.ObjectWriteContext;
-import tools.jackson.core.json.JsonFactory;
-import tools.jackson.core.json.JsonWriteFeature;
 
 /** Prints one JSON object per line. The output is ASCII, so that a lock name cannot control a terminal. */
 public final class JsonLines {
-    private static final JsonFactory FACTORY =
-            JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
-
     private JsonLines() {}
 
+    /** Prints an object whose values are strings, numbers, booleans, nulls, lists or further objects. */
     public static void print(PrintStream out, Map<String, ? extends @Nullable Object> object) {
-        StringWriter line = new StringWriter();
-        try (JsonGenerator json = FACTORY.createGenerator(ObjectWriteContext.empty(), line)) {
-            write(json, object);
-        }
+        StringBuilder line = new StringBuilder();
+        JsonWriter.string(object).chars().forEach(c -> line.append(ascii((char) c)));
         out.println(line);
     }
 
-    private static void write(JsonGenerator json, @Nullable Object value) {
-        switch (value) {
-            case null -> json.writeNull();
-            case Map<?, ?> object -> {
-                json.writeStartObject();
-                object.forEach((name, field) -> write(json.writeName(name.toString()), field));
-                json.writeEndObject();
-            }
-            case List<?> array -> {
-                json.writeStartArray();
-                array.forEach(element -> write(json, element));
-                json.writeEndArray();
-            }
-            case Number number -> json.writeNumber(number.longValue());
-            case Boolean flag -> json.writeBoolean(flag);
-            default -> json.writeString(value.toString());
-        }
+    private static String ascii(char c) {
+        return c > '~' ? "\\u" + HexFormat.of().toHexDigits(c) : String.valueOf(c);
     }
 }
