@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import javax.crypto.Cipher;
 import javax.crypto.EncryptedPrivateKeyInfo;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
@@ -140,13 +139,8 @@ public record Certificates(TrustManager trust, @Nullable KeyManager keys) {
             throw new IOException("the key is encrypted; add sslpassword");
         }
         EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(content);
-        String name = info.getAlgName();
-        Cipher cipher = Cipher.getInstance(name);
-        cipher.init(
-                Cipher.DECRYPT_MODE,
-                SecretKeyFactory.getInstance(name).generateSecret(new PBEKeySpec(password.toCharArray())),
-                info.getAlgParameters());
-        return info.getKeySpec(cipher);
+        SecretKeyFactory secrets = SecretKeyFactory.getInstance(info.getAlgName());
+        return info.getKeySpec(secrets.generateSecret(new PBEKeySpec(password.toCharArray())));
     }
 
     /**
