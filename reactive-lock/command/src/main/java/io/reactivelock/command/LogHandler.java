@@ -1,15 +1,14 @@
 package io.reactivelock.command;
 
 import io.reactivelock.command.terminal.Terminal;
-import java.util.logging.Handler;
+import java.util.logging.ConsoleHandler;
 import java.util.logging.Level;
 import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
-import java.util.logging.SimpleFormatter;
 
 /** Prints each warning of the library as one message of {@code rlock}, without passwords. */
-final class LogHandler extends Handler {
+final class LogHandler extends ConsoleHandler {
     private final Terminal terminal;
     private final Stores stores;
     private final boolean withDrivers;
@@ -31,19 +30,9 @@ final class LogHandler extends Handler {
     @Override
     public void publish(LogRecord record) {
         if (withDrivers || String.valueOf(record.getLoggerName()).startsWith("io.reactivelock.")) {
-            String message = stores.hideSecrets(String.valueOf(new SimpleFormatter().formatMessage(record)));
+            String message = stores.hideSecrets(String.valueOf(getFormatter().formatMessage(record)));
             Throwable cause = record.getThrown();
             terminal.say("warning: " + message + (cause == null ? "" : ": " + stores.describe(cause)));
         }
-    }
-
-    @Override
-    public void flush() {
-        terminal.err().flush();
-    }
-
-    @Override
-    public void close() {
-        flush();
     }
 }
