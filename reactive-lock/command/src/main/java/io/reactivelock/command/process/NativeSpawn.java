@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** Starts a process through the C library, because {@link ProcessBuilder} closes all descriptors above 2. */
 final class NativeSpawn {
@@ -53,12 +54,9 @@ final class NativeSpawn {
         }
         ProcessHandle handle = ProcessHandle.of(pid.getValue()).orElseThrow();
         try {
+            Executor reaper = Thread.ofPlatform().name("rlock-reaper").daemon()::start;
             return new ChildProcess(
-                    handle, CompletableFuture.supplyAsync(() -> await(waitpid, pid.getValue()), task -> {
-                        Thread reaper = new Thread(task, "rlock-reaper");
-                        reaper.setDaemon(true);
-                        reaper.start();
-                    }));
+                    handle, CompletableFuture.supplyAsync(() -> await(waitpid, pid.getValue()), reaper));
         } catch (OutOfMemoryError noThread) {
             handle.destroyForcibly();
             throw noThread;

@@ -47,9 +47,7 @@ public final class Watchdog implements AutoCloseable {
         builder.environment().put("PATH", Posix.toolPath());
         shell = builder.start();
         requests = shell.outputWriter(UTF_8);
-        Thread reader = new Thread(this::readReplies, "rlock-watchdog");
-        reader.setDaemon(true);
-        reader.start();
+        Thread.ofPlatform().name("rlock-watchdog").daemon().start(this::readReplies);
     }
 
     private void readReplies() {

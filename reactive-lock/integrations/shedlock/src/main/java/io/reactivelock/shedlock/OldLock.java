@@ -34,7 +34,9 @@ final class OldLock {
     private final boolean isExtensible;
 
     /** Has its own thread, because a shared pool could queue an extension behind the job itself. */
-    private final ScheduledThreadPoolExecutor keepAlive = new ScheduledThreadPoolExecutor(1, OldLock::thread);
+    private final ScheduledThreadPoolExecutor keepAlive = new ScheduledThreadPoolExecutor(
+            1,
+            Thread.ofPlatform().name("reactive-lock-shedlock-rollout").daemon().factory());
 
     /** No monitor, because the old provider blocks. */
     private final Lock turn = new ReentrantLock();
@@ -54,12 +56,6 @@ final class OldLock {
         this.since = since;
         this.lease = lease;
         this.terms = terms;
-    }
-
-    private static Thread thread(Runnable work) {
-        Thread thread = new Thread(work, "reactive-lock-shedlock-rollout");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** Returns null if the lock is held. Many providers count from the job's start, so "since" is that time. */

@@ -69,9 +69,7 @@ final class OldLock {
             Duration ttl,
             Wait wait) {
         OldLock lock = new OldLock(registry, key, request, ttl, wait);
-        Thread owner = new Thread(lock::run, "reactive-lock-old-registry");
-        owner.setDaemon(true);
-        owner.start();
+        Thread.ofPlatform().name("reactive-lock-old-registry").daemon().start(lock::run);
         return lock;
     }
 
