@@ -3,6 +3,7 @@ package io.reactivelock.shedlock;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.shedlock.JobLeases.Grant;
@@ -60,24 +61,15 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
      * it works only on the thread that took the lock. Pass the lease to other threads yourself.
      *
      * <p>ShedLock does not call the provider for a job whose lock the thread already holds. A job that can be called
-     * inside other jobs therefore uses {@link #currentLease(String)}.
+     * inside other jobs therefore uses {@link HeldLock#current(String)}.
      *
      * @return the lease, which the provider releases
      * @throws IllegalStateException if this thread holds no lock of such a provider
      */
     public static Lease currentLease() {
-        return RunningJob.innermost().lease;
-    }
-
-    /**
-     * Returns the lease of one job on this thread, like {@link #currentLease()}, however the jobs are nested.
-     *
-     * @param name ShedLock's lock name
-     * @return the lease, which the provider releases
-     * @throws IllegalStateException if this thread does not hold that lock of such a provider
-     */
-    public static Lease currentLease(String name) {
-        return RunningJob.named(Objects.requireNonNull(name, "name")).lease;
+        return RunningJob.innermostLease()
+                .orElseThrow(() -> new IllegalStateException("this thread holds no lock of a ReactiveLockProvider;"
+                        + " call currentLease() inside the locked job, on its own thread"));
     }
 
     /**

@@ -4,13 +4,14 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
-import java.lang.ref.WeakReference;
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.ThreadLeases;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
+import java.util.Collections;
 import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -27,15 +28,15 @@ import reactor.util.Loggers;
 final class RunningJob {
     private static final Logger LOG = Loggers.getLogger(ReactiveLockProvider.class);
 
-    /** The jobs of a thread, the innermost last. Weak, because ShedLock lets a caller abandon an expired lock. */
-    private static final ThreadLocal<@Nullable List<WeakReference<RunningJob>>> JOBS = new ThreadLocal<>();
+    /** The leases of all running jobs. Weak, because ShedLock lets a caller abandon an expired lock. */
+    private static final Set<Lease> RUNNING =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    final Lease lease;
+    private final Lease lease;
     private final @Nullable OldLock old;
     private final JobTerms terms;
     private final JobLeases leases;
     private final HeldLock held;
-    private volatile boolean ended;
 
     private RunningJob(HeldLock held, @Nullable OldLock old, JobTerms terms, JobLeases leases) {
         this.held = held;
@@ -47,48 +48,17 @@ final class RunningJob {
 
     static RunningJob start(HeldLock held, @Nullable OldLock old, JobTerms terms, JobLeases leases) {
         RunningJob job = new RunningJob(held, old, terms, leases);
-        List<RunningJob> jobs = jobsOfThisThread();
-        jobs.add(job);
-        store(jobs);
+        RUNNING.add(job.lease);
         job.lease.lost().subscribe(job::onLoss);
         return job;
     }
 
-    static RunningJob innermost() {
-        List<RunningJob> jobs = jobsOfThisThread();
-        if (jobs.isEmpty()) {
-            throw new IllegalStateException("this thread holds no lock of a ReactiveLockProvider; call currentLease()"
-                    + " inside the locked job, on its own thread");
-        }
-        return jobs.getLast();
-    }
-
-    static RunningJob named(String name) {
-        return jobsOfThisThread().stream()
-                .filter(job -> job.lease.name().equals(name))
-                .reduce((outer, inner) -> inner)
-                .orElseThrow(() -> new IllegalStateException("this thread does not hold lock '" + name
-                        + "' of a ReactiveLockProvider; call currentLease inside the locked job, on its own thread"));
-    }
-
-    private static List<RunningJob> jobsOfThisThread() {
-        List<RunningJob> jobs = new ArrayList<>();
-        for (WeakReference<RunningJob> known :
-                Objects.requireNonNullElse(JOBS.get(), List.<WeakReference<RunningJob>>of())) {
-            RunningJob job = known.get();
-            if (job != null && !job.ended) {
-                jobs.add(job);
-            }
-        }
-        return jobs;
-    }
-
-    private static void store(List<RunningJob> jobs) {
-        if (jobs.isEmpty()) {
-            JOBS.remove();
-        } else {
-            JOBS.set(jobs.stream().map(WeakReference::new).toList());
-        }
+    /** Returns the lease of this thread's innermost job, and skips the other locks that the job has taken. */
+    static Optional<Lease> innermostLease() {
+        return ThreadLeases.all().reversed().stream()
+                .map(BoundLease::lease)
+                .filter(RUNNING::contains)
+                .findFirst();
     }
 
     /** Waits for the store. Every call has a time limit, and a wait that no interrupt ends can drop no lease. */
@@ -110,9 +80,8 @@ final class RunningJob {
     }
 
     private void leaveThread() {
-        ended = true;
+        RUNNING.remove(lease);
         held.detach();
-        store(jobsOfThisThread());
     }
 
     private boolean extend(LockConfiguration next) {

@@ -21,6 +21,9 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.spi.DelegatingLockBackend;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
@@ -375,8 +378,19 @@ class ReactiveLockProviderTest {
                     () -> run(
                             provider,
                             job("a"),
-                            () -> assertThat(currentLease("a")).isSameAs(outer)));
-            assertThatIllegalStateException().isThrownBy(() -> currentLease("b"));
+                            () -> assertThat(HeldLock.current("a")).containsSame(outer)));
+            assertThat(HeldLock.current("b")).isEmpty();
+        });
+    }
+
+    @Test
+    @DisplayName("shows a job its own lease inside another lock that it has taken")
+    void showsAJobItsOwnLeaseInsideAnotherLock() {
+        BlockingLockClient blocking = BlockingLockClient.create(locks);
+        run(provider, job("report"), () -> {
+            String name = blocking.withLock(
+                    LockRequest.of("order:42"), inner -> currentLease().name());
+            assertThat(name).isEqualTo("report");
         });
     }
 
