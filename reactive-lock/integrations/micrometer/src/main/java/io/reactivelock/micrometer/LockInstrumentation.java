@@ -5,19 +5,18 @@ import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.ObservationView;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockRequest;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Factory of one client's observations. */
 final class LockInstrumentation {
     private final ObservationRegistry registry;
-    private final NamedConvention acquire;
-    private final NamedConvention hold;
+    private final LockObservationConvention convention;
     private final GroupLimit groups = new GroupLimit();
 
     LockInstrumentation(ObservationRegistry registry, LockObservationConvention convention) {
         this.registry = registry;
-        acquire = NamedConvention.of(convention, LockObservationDocumentation.ACQUIRE);
-        hold = NamedConvention.of(convention, LockObservationDocumentation.HOLD);
+        this.convention = convention;
     }
 
     boolean isNoop() {
@@ -31,7 +30,7 @@ final class LockInstrumentation {
         LockObservationContext context =
                 new LockObservationContext(LockObservationDocumentation.ACQUIRE, request, groups.tag(request.group()));
         context.setParentObservation(parent);
-        return QuietObservation.start(context, () -> create(acquire, context));
+        return QuietObservation.start(context, () -> create(context));
     }
 
     /**
@@ -43,14 +42,27 @@ final class LockInstrumentation {
                 new LockObservationContext(LockObservationDocumentation.HOLD, request, groups.tag(request.group()));
         context.setToken(token);
         return QuietObservation.start(context, () -> {
-            Observation created = create(hold, context);
+            Observation created = create(context);
             context.setParentObservation(parent);
             return created;
         });
     }
 
-    private Observation create(NamedConvention convention, LockObservationContext context) {
-        return context.getObserved()
-                .observation(convention.isChosen() ? convention : null, convention, () -> context, registry);
+    /** A custom convention overrides a global one, which overrides the default. */
+    private Observation create(LockObservationContext context) {
+        LockObservationDocumentation observed = context.getObserved();
+        if (convention == LockObservationConvention.DEFAULT) {
+            return observed.observation(null, new DefaultConvention(observed.getName()), () -> context, registry);
+        }
+        String name = Objects.requireNonNullElse(convention.getName(), observed.getName());
+        return Observation.createNotStarted(name, () -> context, registry).observationConvention(convention);
+    }
+
+    /** The default convention with the name of one observation, because a registry filters observations by name. */
+    private record DefaultConvention(String name) implements LockObservationConvention {
+        @Override
+        public String getName() {
+            return name;
+        }
     }
 }
