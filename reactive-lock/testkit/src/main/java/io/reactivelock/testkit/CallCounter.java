@@ -1,52 +1,32 @@
 package io.reactivelock.testkit;
 
-import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.MonoSink;
+import reactor.core.publisher.Sinks;
 
 /** A counter of calls per operation. Callers can wait until a count is reached. */
 final class CallCounter {
-    private final Map<LockOperation, Long> totals = new EnumMap<>(LockOperation.class);
-    private final List<Waiter> waiters = new ArrayList<>();
+    private final Map<LockOperation, Long> totals = new ConcurrentHashMap<>();
+    private final Map<Count, Sinks.Empty<Void>> awaited = new ConcurrentHashMap<>();
 
-    private record Waiter(LockOperation operation, long total, MonoSink<Void> sink) {}
+    private record Count(LockOperation operation, long total) {}
 
     void add(LockOperation operation) {
-        List<Waiter> due = new ArrayList<>();
-        synchronized (this) {
-            totals.merge(operation, 1L, Long::sum);
-            waiters.removeIf(waiter -> isReached(waiter) && due.add(waiter));
-        }
-        due.forEach(waiter -> waiter.sink.success());
+        Count reached = new Count(operation, totals.merge(operation, 1L, Long::sum));
+        Optional.ofNullable(awaited.remove(reached)).ifPresent(Sinks.Empty::tryEmitEmpty);
     }
 
-    synchronized long total(LockOperation operation) {
+    long total(LockOperation operation) {
         return totals.getOrDefault(operation, 0L);
     }
 
+    /** Registers the wait before it reads the count, so that it misses no concurrent call. */
     Mono<Void> reaches(LockOperation operation, long total) {
-        return Mono.create(sink -> {
-            Waiter waiter = new Waiter(operation, total, sink);
-            if (wait(waiter)) {
-                sink.onDispose(() -> forget(waiter));
-            } else {
-                sink.success();
-            }
+        return Mono.defer(() -> {
+            Sinks.Empty<Void> reached = awaited.computeIfAbsent(new Count(operation, total), _ -> Sinks.empty());
+            return total(operation) >= total ? Mono.empty() : reached.asMono();
         });
-    }
-
-    private synchronized boolean wait(Waiter waiter) {
-        return !isReached(waiter) && waiters.add(waiter);
-    }
-
-    private synchronized void forget(Waiter waiter) {
-        waiters.remove(waiter);
-    }
-
-    private boolean isReached(Waiter waiter) {
-        return total(waiter.operation) >= waiter.total;
     }
 }
