@@ -4,7 +4,6 @@ import io.reactivelock.LockClientOptions;
 import java.time.Duration;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -53,11 +52,7 @@ public interface ContractTime {
 
             @Override
             public <T> T await(Mono<T> value) {
-                T result = value.block(LIMIT);
-                if (result == null) {
-                    throw new NoSuchElementException("expected a value, but the Mono completed empty");
-                }
-                return result;
+                return value.blockOptional(LIMIT).orElseThrow();
             }
         };
     }
@@ -88,15 +83,7 @@ public interface ContractTime {
                 if (!result.isDone()) {
                     throw new IllegalStateException("the Mono did not terminate within 30 s of virtual time");
                 }
-                try {
-                    T outcome = result.join();
-                    if (outcome == null) {
-                        throw new NoSuchElementException("expected a value, but the Mono completed empty");
-                    }
-                    return outcome;
-                } catch (CompletionException e) {
-                    throw e.getCause() instanceof RuntimeException cause ? cause : e;
-                }
+                return Mono.fromFuture(result).blockOptional().orElseThrow();
             }
         };
     }
