@@ -1,5 +1,9 @@
 package io.reactivelock.testkit;
 
+import static io.reactivelock.testkit.LockOperation.RELEASE;
+import static io.reactivelock.testkit.LockOperation.RENEW;
+import static io.reactivelock.testkit.LockOperation.TRY_ACQUIRE;
+
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
@@ -9,15 +13,8 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
-import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -35,32 +32,15 @@ import reactor.core.scheduler.Scheduler;
  * <p>Thread-safe. Scripted faults are consumed in call order.
  */
 public final class FaultyLockBackend extends DelegatingLockBackend {
-    private final Scheduler network;
-    private final CallCounter calls = new CallCounter();
+    private final FaultyNetwork network;
+    private final Optional<WaitQueue> queue;
+    private final Optional<LockBackend> permits;
 
-    /** Guarded by this, as is {@code always}. */
-    private final Map<LockOperation, Queue<List<LockFault>>> next = new EnumMap<>(LockOperation.class);
-
-    private final Map<LockOperation, List<LockFault>> always = new EnumMap<>(LockOperation.class);
-
-    private final @Nullable FaultyWaitQueue queue;
-
-    /** The permits backend, behind the same network; null if the backend does not support permits. */
-    private final @Nullable FaultyLockBackend permits;
-
-    /** In a permits backend, the parent that keeps the scripted faults and the call counts; otherwise null. */
-    private final @Nullable FaultyLockBackend locks;
-
-    private FaultyLockBackend(LockBackend backend, Scheduler network, @Nullable FaultyLockBackend locks) {
+    private FaultyLockBackend(LockBackend backend, FaultyNetwork network) {
         super(backend);
         this.network = network;
-        this.locks = locks;
-        queue = backend.waitQueue()
-                .map(it -> new FaultyWaitQueue(this, it, network))
-                .orElse(null);
-        permits = backend.permits()
-                .map(it -> new FaultyLockBackend(it, network, this))
-                .orElse(null);
+        queue = backend.waitQueue().map(it -> new FaultyWaitQueue(it, network));
+        permits = backend.permits().map(it -> new FaultyLockBackend(it, network));
     }
 
     /**
@@ -71,7 +51,7 @@ public final class FaultyLockBackend extends DelegatingLockBackend {
      * @return the wrapped backend; faults also apply to its queue and its permits, if it has them
      */
     public static FaultyLockBackend around(LockBackend backend, Scheduler network) {
-        return new FaultyLockBackend(backend, network, null);
+        return new FaultyLockBackend(backend, new FaultyNetwork(network));
     }
 
     /**
@@ -80,8 +60,8 @@ public final class FaultyLockBackend extends DelegatingLockBackend {
      * @param operation the operation
      * @param faults the faults of the call, starting nearest to the server; none lets the call pass unchanged
      */
-    public synchronized void next(LockOperation operation, LockFault... faults) {
-        next.computeIfAbsent(operation, first -> new ArrayDeque<>()).add(List.of(faults));
+    public void next(LockOperation operation, LockFault... faults) {
+        network.next(operation, List.of(faults));
     }
 
     /**
@@ -90,32 +70,23 @@ public final class FaultyLockBackend extends DelegatingLockBackend {
      * @param operation the operation
      * @param faults the faults of each call, starting nearest to the server
      */
-    public synchronized void always(LockOperation operation, LockFault... faults) {
-        always.put(operation, List.of(faults));
+    public void always(LockOperation operation, LockFault... faults) {
+        network.always(operation, List.of(faults));
     }
 
     /** Removes all scripted faults. Calls in flight stay delayed or lost. */
     public void heal() {
-        synchronized (this) {
-            next.clear();
-            always.clear();
-        }
-        if (queue != null) {
-            queue.heal();
-        }
-        if (permits != null) {
-            permits.heal();
-        }
+        network.heal();
     }
 
     @Override
     public Optional<WaitQueue> waitQueue() {
-        return Optional.ofNullable(queue);
+        return queue;
     }
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.ofNullable(permits);
+        return permits;
     }
 
     /**
@@ -124,27 +95,22 @@ public final class FaultyLockBackend extends DelegatingLockBackend {
      * @param delay the delay of each signal
      */
     public void delaySignals(Duration delay) {
-        queues().forEach(each -> each.delaySignals(delay));
+        network.signalDelay = delay;
     }
 
     /** Silently drops all signals to waiters, until {@link #heal()}. */
     public void loseSignals() {
-        queues().forEach(FaultyWaitQueue::loseSignals);
+        network.losesSignals = true;
     }
 
     /** Fails every subscription to the wait signals with an error of unknown outcome, as a lost connection does. */
     public void breakSignals() {
-        queues().forEach(FaultyWaitQueue::breakSignals);
-    }
-
-    private List<FaultyWaitQueue> queues() {
-        FaultyWaitQueue own = Objects.requireNonNull(queue, "the backend has no wait queue");
-        return permits == null || permits.queue == null ? List.of(own) : List.of(own, permits.queue);
+        network.breakSignals();
     }
 
     /** Returns how many calls of the operation were sent so far. */
     public long calls(LockOperation operation) {
-        return calls.total(operation);
+        return network.calls.total(operation);
     }
 
     /**
@@ -155,53 +121,23 @@ public final class FaultyLockBackend extends DelegatingLockBackend {
      * @return completes when the number is reached; cancelling ends the wait
      */
     public Mono<Void> whenCalled(LockOperation operation, long total) {
-        return calls.reaches(operation, total);
+        return network.calls.reaches(operation, total);
     }
 
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return send(LockOperation.TRY_ACQUIRE, command.name(), backend().tryAcquire(command), AttemptResult.class)
+        return network.send(TRY_ACQUIRE, command.name(), backend().tryAcquire(command), AttemptResult.class)
                 .next();
     }
 
     @Override
     public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return send(LockOperation.RENEW, renewals.get(0).name(), backend().renew(renewals), RenewalResult.class);
+        return network.send(RENEW, renewals.get(0).name(), backend().renew(renewals), RenewalResult.class);
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
-        return send(LockOperation.RELEASE, name, backend().release(name, holder), Boolean.class)
+        return network.send(RELEASE, name, backend().release(name, holder), Boolean.class)
                 .next();
-    }
-
-    <T> Flux<T> send(LockOperation operation, String lockName, Publisher<T> request, Class<T> type) {
-        return Flux.defer(() -> {
-            Flux<Object> call = Flux.from(request).cast(Object.class);
-            for (LockFault fault : takeFaults(operation)) {
-                call = fault.apply(call, lockName, network);
-            }
-            // the replay subscribes once and is never cancelled
-            Flux<T> detached = call.replay().autoConnect().cast(type);
-            return detached.doOnSubscribe(sent -> count(operation));
-        });
-    }
-
-    private void count(LockOperation operation) {
-        if (locks == null) {
-            calls.add(operation);
-        } else {
-            locks.count(operation);
-        }
-    }
-
-    private List<LockFault> takeFaults(LockOperation operation) {
-        return locks == null ? takeOwnFaults(operation) : locks.takeFaults(operation);
-    }
-
-    private synchronized List<LockFault> takeOwnFaults(LockOperation operation) {
-        Queue<List<LockFault>> scripted = next.get(operation);
-        List<LockFault> faults = scripted == null ? null : scripted.poll();
-        return faults != null ? faults : always.getOrDefault(operation, List.of());
     }
 }
