@@ -113,6 +113,7 @@ class LockRequestTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> LockRequest.of("é".repeat(257)))
                 .withMessage("a lock name must have 1 to 512 bytes of UTF-8, but had 514");
+        assertThatIllegalArgumentException().isThrownBy(() -> LockRequest.of("x".repeat(513)));
     }
 
     @Test // C10

@@ -197,18 +197,5 @@ interface AcquireContract extends LockSubjectSource {
             assertThatThrownBy(() -> scene.client.withLock(scene.request(), null))
                     .isInstanceOf(NullPointerException.class);
         }
-        for (String name : new String[] {"", "a\nb", "x".repeat(513), "é".repeat(257), "\uD83D"}) {
-            assertThatThrownBy(() -> LockRequest.of(name)).isInstanceOf(IllegalArgumentException.class);
-        }
-        LockRequest request = LockRequest.of("x".repeat(512));
-        for (Duration leaseTime : new Duration[] {
-            Duration.ZERO,
-            Duration.ofMillis(-1),
-            Duration.ofMillis(9),
-            Duration.ofDays(366),
-            Duration.ofSeconds(Long.MAX_VALUE)
-        }) {
-            assertThatThrownBy(() -> request.leaseTime(leaseTime)).isInstanceOf(IllegalArgumentException.class);
-        }
     }
 }
