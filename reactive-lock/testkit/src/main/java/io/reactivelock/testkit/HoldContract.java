@@ -18,50 +18,44 @@ import reactor.core.publisher.Sinks;
 interface HoldContract extends LockSubjectSource {
     @Test
     @DisplayName("D8: a lease renews itself and keeps its token")
-    default void renewsItself() {
-        try (Scene scene = new Scene(this)) {
-            Lease lease = scene.await(scene.client.acquire(scene.renewingRequest()));
-            FencingToken token = lease.token();
-            long validUntil = validUntil(lease);
-            scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, Rounds.of(6, 4)));
-            // the client repeats a renewal that is not answered yet, so the calls alone prove no extension
-            long halfAnInterval = leaseTime().dividedBy(10).toNanos();
-            scene.awaitUntil(() -> validUntil(lease) - validUntil > halfAnInterval);
-            assertThat(lease.isValid()).isTrue();
-            assertThat(lease.token()).isEqualTo(token);
-            assertThat(scene.await(lease.release())).isTrue();
-        }
+    default void renewsItself(Scene scene) {
+        Lease lease = scene.await(scene.client.acquire(scene.renewingRequest()));
+        FencingToken token = lease.token();
+        long validUntil = validUntil(lease);
+        scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, Rounds.of(6, 4)));
+        // the client repeats a renewal that is not answered yet, so the calls alone prove no extension
+        long halfAnInterval = leaseTime().dividedBy(10).toNanos();
+        scene.awaitUntil(() -> validUntil(lease) - validUntil > halfAnInterval);
+        assertThat(lease.isValid()).isTrue();
+        assertThat(lease.token()).isEqualTo(token);
+        assertThat(scene.await(lease.release())).isTrue();
     }
 
     @Test
     @DisplayName("B1: without renewal, a lease becomes invalid before the server grants the lock again")
-    default void isInvalidBeforeTheServerFreesTheLock() {
-        try (Scene scene = new Scene(this)) {
-            Lease lease = scene.acquiredUntilExpiry();
-            scene.takeWhenFree(scene.request().leaseTime());
-            assertThat(lease.isValid()).isFalse();
-            assertThat(lease.remaining()).isZero();
-            LeaseLoss loss = scene.await(lease.lost());
-            assertThat(loss.reason()).isEqualTo(LeaseLoss.Reason.EXPIRED);
-            assertThat(loss.token()).isEqualTo(lease.token());
-            assertThat(scene.network.calls(LockOperation.RENEW)).isZero();
-        }
+    default void isInvalidBeforeTheServerFreesTheLock(Scene scene) {
+        Lease lease = scene.acquiredUntilExpiry();
+        scene.takeWhenFree(scene.request().leaseTime());
+        assertThat(lease.isValid()).isFalse();
+        assertThat(lease.remaining()).isZero();
+        LeaseLoss loss = scene.await(lease.lost());
+        assertThat(loss.reason()).isEqualTo(LeaseLoss.Reason.EXPIRED);
+        assertThat(loss.token()).isEqualTo(lease.token());
+        assertThat(scene.network.calls(LockOperation.RENEW)).isZero();
     }
 
     @Test
     @DisplayName("B5: renewals stop after a release or a loss")
-    default void renewsNothingAfterTheEnd() {
-        try (Scene scene = new Scene(this)) {
-            Lease lease = scene.await(scene.client.acquire(scene.renewingRequest()));
-            scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, 1));
-            scene.await(lease.release());
-            long renewals = scene.network.calls(LockOperation.RENEW);
-            // two lease times pass
-            scene.takeWhenFree(leaseTime());
-            scene.takeWhenFree(leaseTime());
-            scene.awaitFree();
-            assertThat(scene.network.calls(LockOperation.RENEW)).isEqualTo(renewals);
-        }
+    default void renewsNothingAfterTheEnd(Scene scene) {
+        Lease lease = scene.await(scene.client.acquire(scene.renewingRequest()));
+        scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, 1));
+        scene.await(lease.release());
+        long renewals = scene.network.calls(LockOperation.RENEW);
+        // two lease times pass
+        scene.takeWhenFree(leaseTime());
+        scene.takeWhenFree(leaseTime());
+        scene.awaitFree();
+        assertThat(scene.network.calls(LockOperation.RENEW)).isEqualTo(renewals);
     }
 
     @Test
@@ -89,20 +83,18 @@ interface HoldContract extends LockSubjectSource {
 
     @Test
     @DisplayName("B7: a lease that the server revoked is lost at the next renewal, for every subscriber")
-    default void noticesThatTheLockWasTaken() {
-        try (Scene scene = new Scene(this)) {
-            // In a store of records, the observer reads and then writes, and needs a gap between two renewals for both.
-            Duration interval = leaseTime().dividedBy(5).multipliedBy(Rounds.of(1, 50));
-            Lease lease = scene.await(scene.client.acquire(scene.request().renewalInterval(interval)));
-            scene.await(scene.observer.release(scene.name, lease.token().holder()));
-            scene.takeWhenFree(scene.request().leaseTime());
-            LeaseLoss loss = scene.await(lease.lost());
-            assertThat(loss.reason()).isEqualTo(LeaseLoss.Reason.TAKEN);
-            assertThat(lease.isValid()).isFalse();
-            assertThat(scene.await(lease.lost())).isEqualTo(loss);
-            assertThat(scene.await(lease.release())).isFalse();
-            assertThat(scene.isFree()).isFalse();
-        }
+    default void noticesThatTheLockWasTaken(Scene scene) {
+        // In a store of records, the observer reads and then writes, and needs a gap between two renewals for both.
+        Duration interval = leaseTime().dividedBy(5).multipliedBy(Rounds.of(1, 50));
+        Lease lease = scene.await(scene.client.acquire(scene.request().renewalInterval(interval)));
+        scene.await(scene.observer.release(scene.name, lease.token().holder()));
+        scene.takeWhenFree(scene.request().leaseTime());
+        LeaseLoss loss = scene.await(lease.lost());
+        assertThat(loss.reason()).isEqualTo(LeaseLoss.Reason.TAKEN);
+        assertThat(lease.isValid()).isFalse();
+        assertThat(scene.await(lease.lost())).isEqualTo(loss);
+        assertThat(scene.await(lease.release())).isFalse();
+        assertThat(scene.isFree()).isFalse();
     }
 
     @Test

@@ -34,57 +34,51 @@ public interface LockCancellationContract extends LockClientContract {
 
     @Test
     @DisplayName("A3, F5: a cancelled waiter leaves the queue")
-    default void leavesTheQueueWithACancel() {
-        try (Scene scene = new Scene(this)) {
-            Lease held = scene.acquired();
-            Scene.Waiter cancelled = scene.waiter();
-            Scene.Waiter next = scene.waiter();
-            cancelled.cancel();
-            scene.await(held.release());
-            scene.await(scene.await(next.lease).release());
-            scene.awaitFree();
-        }
+    default void leavesTheQueueWithACancel(Scene scene) {
+        Lease held = scene.acquired();
+        Scene.Waiter cancelled = scene.waiter();
+        Scene.Waiter next = scene.waiter();
+        cancelled.cancel();
+        scene.await(held.release());
+        scene.await(scene.await(next.lease).release());
+        scene.awaitFree();
     }
 
     @Test
     @DisplayName("G2: a lease that arrives while a timeout operator cancels is released")
-    default void givesBackWhatATimeoutDropped() {
-        try (Scene scene = new Scene(this)) {
-            scene.network.next(scene.acquireOperation(), LockFault.delayReply(Duration.ofMillis(100)));
-            Mono<Boolean> released = scene.client
-                    .acquire(scene.request())
-                    .timeout(Duration.ofMillis(50), Mono.empty(), time().scheduler())
-                    .flatMap(Lease::release);
-            scene.awaitEnd(released);
-            scene.awaitFree();
-        }
+    default void givesBackWhatATimeoutDropped(Scene scene) {
+        scene.network.next(scene.acquireOperation(), LockFault.delayReply(Duration.ofMillis(100)));
+        Mono<Boolean> released = scene.client
+                .acquire(scene.request())
+                .timeout(Duration.ofMillis(50), Mono.empty(), time().scheduler())
+                .flatMap(Lease::release);
+        scene.awaitEnd(released);
+        scene.awaitFree();
     }
 
     @Test
     @DisplayName("C4: cancelling withLock cancels the work, and then releases the lock")
-    default void cancelsTheWorkAndReleases() {
-        try (Scene scene = new Scene(this)) {
-            AtomicBoolean heldWhenCancelled = new AtomicBoolean();
-            Sinks.Empty<Void> started = Sinks.empty();
-            Sinks.Empty<Void> cancelled = Sinks.empty();
-            Disposable work = scene.client
-                    .withLock(
-                            scene.request(),
-                            lease -> Mono.create(running -> {
-                                running.onCancel(() -> {
-                                    heldWhenCancelled.set(lease.isValid());
-                                    cancelled.tryEmitEmpty();
-                                });
-                                // signalled last, when the work is ready to be cancelled
-                                started.tryEmitEmpty();
-                            }))
-                    .subscribe();
-            scene.awaitEnd(started.asMono());
-            work.dispose();
-            scene.awaitEnd(cancelled.asMono());
-            scene.awaitFree();
-            assertThat(heldWhenCancelled).isTrue();
-        }
+    default void cancelsTheWorkAndReleases(Scene scene) {
+        AtomicBoolean heldWhenCancelled = new AtomicBoolean();
+        Sinks.Empty<Void> started = Sinks.empty();
+        Sinks.Empty<Void> cancelled = Sinks.empty();
+        Disposable work = scene.client
+                .withLock(
+                        scene.request(),
+                        lease -> Mono.create(running -> {
+                            running.onCancel(() -> {
+                                heldWhenCancelled.set(lease.isValid());
+                                cancelled.tryEmitEmpty();
+                            });
+                            // signalled last, when the work is ready to be cancelled
+                            started.tryEmitEmpty();
+                        }))
+                .subscribe();
+        scene.awaitEnd(started.asMono());
+        work.dispose();
+        scene.awaitEnd(cancelled.asMono());
+        scene.awaitFree();
+        assertThat(heldWhenCancelled).isTrue();
     }
 
     @Test

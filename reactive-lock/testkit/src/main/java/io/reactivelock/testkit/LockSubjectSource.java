@@ -4,8 +4,10 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.spi.LockBackend;
 import java.time.Duration;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The methods that a test class supplies to all client contracts. */
+@ExtendWith(SceneExtension.class)
 interface LockSubjectSource {
     /**
      * Returns a backend on the server under test, either a shared or a new instance. A test calls this several times,

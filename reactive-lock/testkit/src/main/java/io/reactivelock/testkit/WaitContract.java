@@ -12,11 +12,9 @@ import org.junit.jupiter.api.Test;
 interface WaitContract extends LockSubjectSource {
     @Test
     @DisplayName("F2: a waiter gets the lock after its holder has died")
-    default void getsALockWhoseHolderDied() {
-        try (Scene scene = new Scene(this)) {
-            scene.takeWhenFree(leaseTime());
-            assertThat(scene.acquired().isValid()).isTrue();
-        }
+    default void getsALockWhoseHolderDied(Scene scene) {
+        scene.takeWhenFree(leaseTime());
+        assertThat(scene.acquired().isValid()).isTrue();
     }
 
     @Test
