@@ -2,12 +2,11 @@ package io.reactivelock.testkit;
 
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static io.reactivelock.testkit.LockBackendContract.newName;
+import static io.reactivelock.testkit.Replies.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
-import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.Renewal;
 import java.util.List;
@@ -49,10 +48,8 @@ public interface ForeignEntryContract extends LockBackendContract {
         entry.put();
         Object before = entry.read();
         Holder holder = newHolder();
-        assertThatThrownBy(() ->
-                        time().await(backend().tryAcquire(new AcquireCommand(name, holder, longLeaseTime(), 0, 1))))
-                .isInstanceOfSatisfying(
-                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(Kind.PERMANENT));
+        AcquireCommand command = new AcquireCommand(name, holder, longLeaseTime(), 0, 1);
+        assertRefused(() -> time().await(backend().tryAcquire(command)));
         time().await(backend()
                 .renew(List.of(new Renewal(name, holder, longLeaseTime())))
                 .onErrorResume(LockBackendException.class, e -> Mono.empty())

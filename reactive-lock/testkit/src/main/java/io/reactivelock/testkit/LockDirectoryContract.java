@@ -1,21 +1,13 @@
 package io.reactivelock.testkit;
 
-import static io.reactivelock.testkit.LockBackendContract.newHolder;
-import static io.reactivelock.testkit.LockBackendContract.newName;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.Holder;
-import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockDirectory;
-import io.reactivelock.spi.Renewal;
-import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -44,34 +36,34 @@ public interface LockDirectoryContract extends LockBackendContract {
     @Test
     @DisplayName("O1: a held lock shows its holder, its highest token and its remaining time; a free lock is empty")
     default void inspectsALock() {
-        String name = newName();
-        Holder holder = newHolder();
+        Contender holder = new Contender(this);
+        String name = holder.name();
         assertThat(isListed(name)).isFalse();
-        Granted grant = take(new AcquireCommand(name, holder, longLeaseTime(), 0, 5));
+        Granted grant = Replies.grant(holder.attempt(holder.command(0, 5)));
 
         ListedLock lock = operate(directory -> directory.inspect(name));
+
         assertThat(lock.name()).isEqualTo(name);
         assertThat(lock.limit()).isOne();
         assertThat(lock.waiting()).isZero();
         assertThat(lock.holds()).singleElement().satisfies(hold -> {
-            assertThat(hold.holder()).isEqualTo(holder);
+            assertThat(hold.holder()).isEqualTo(holder.holder());
             assertThat(hold.isRevoked()).isFalse();
             assertThat(hold.permits()).isOne();
             assertThat(hold.token()).isEqualTo(grant.token() + grant.tokens() - 1);
             assertThat(hold.remaining()).isPositive();
         });
         assertThat(isListed(name + "x")).isFalse();
-
-        assertThat(time().await(backend().release(name, holder))).isTrue();
+        assertThat(holder.release()).isTrue();
         assertThat(isListed(name)).isFalse();
     }
 
     @Test
     @DisplayName("O3: a revoked holder can neither renew, release nor take its grant again, and the lock stays taken")
     default void revokesWithoutFreeing() {
-        String name = newName();
-        Holder holder = newHolder();
-        take(command(name, holder));
+        Contender holder = new Contender(this);
+        String name = holder.name();
+        holder.take();
         ListedHold hold = hold(name);
 
         ListedHold revoked = operate(directory -> directory
@@ -85,18 +77,18 @@ public interface LockDirectoryContract extends LockBackendContract {
         assertThat(revoked.holder()).isEqualTo(hold.standIn());
         assertThat(revoked.token()).isEqualTo(hold.token());
 
-        assertThat(isRenewed(name, holder)).isFalse();
-        assertThat(time().await(backend().release(name, holder))).isFalse();
-        assertThat(attempt(command(name, holder))).isNotInstanceOf(Granted.class);
-        assertThat(attempt(command(name, newHolder()))).isNotInstanceOf(Granted.class);
+        assertThat(holder.renew()).isFalse();
+        assertThat(holder.release()).isFalse();
+        assertThat(holder.attempt()).isNotInstanceOf(Granted.class);
+        assertThat(holder.rival().attempt()).isNotInstanceOf(Granted.class);
     }
 
     @Test
     @DisplayName("O3: a second operator can free a revoked lock, and the successor's token is higher")
     default void releasesARevokedLock() {
-        String name = newName();
-        Holder holder = newHolder();
-        take(new AcquireCommand(name, holder, longLeaseTime(), 0, 5));
+        Contender holder = new Contender(this);
+        String name = holder.name();
+        Replies.grant(holder.attempt(holder.command(0, 5)));
         ListedHold hold = hold(name);
         assertThat(revoke(name, hold)).isTrue();
 
@@ -104,35 +96,35 @@ public interface LockDirectoryContract extends LockBackendContract {
         assertThat(revoke(name, standIn)).isTrue();
         release(name, standIn);
         assertThat(isListed(name)).isFalse();
-        assertThat(time().await(backend().release(name, holder))).isFalse();
+        assertThat(holder.release()).isFalse();
 
-        Holder successor = newHolder();
-        assertThat(take(command(name, successor)).token()).isGreaterThan(hold.token());
+        Contender successor = holder.rival();
+        assertThat(successor.take()).isGreaterThan(hold.token());
         release(name, hold); // a late duplicate
         assertThat(revoke(name, hold)).isFalse();
-        assertThat(isRenewed(name, successor)).isTrue();
+        assertThat(successor.renew()).isTrue();
     }
 
     @Test
     @DisplayName("O3: a revocation ends only the grant that the operator saw")
     default void leavesOtherGrantsAlone() {
-        String name = newName();
-        Holder holder = newHolder();
-        take(command(name, holder));
+        Contender holder = new Contender(this);
+        String name = holder.name();
+        holder.take();
         ListedHold earlier = hold(name);
         release(name, earlier); // not revoked
-        assertThat(time().await(backend().release(name, holder))).isTrue();
+        assertThat(holder.release()).isTrue();
         assertThat(revoke(name, earlier)).isFalse();
 
         // Azure takes an acquire by the last holder for a repeat, and answers with the same token.
-        Holder between = newHolder();
-        take(command(name, between));
-        assertThat(time().await(backend().release(name, between))).isTrue();
+        Contender between = holder.rival();
+        between.take();
+        assertThat(between.release()).isTrue();
 
         // The same holder with a higher token, which the operator has not fenced off.
-        assertThat(take(command(name, holder)).token()).isGreaterThan(earlier.token());
+        assertThat(holder.take()).isGreaterThan(earlier.token());
         assertThat(revoke(name, earlier)).isFalse();
-        assertThat(isRenewed(name, holder)).isTrue();
+        assertThat(holder.renew()).isTrue();
     }
 
     @Test
@@ -140,16 +132,17 @@ public interface LockDirectoryContract extends LockBackendContract {
     default void freesARevokedLockAtTheEndOfItsLease() {
         // On a slow machine, a short lease can end before the revocation. Only then is a longer one taken.
         for (Duration leaseTime = leaseTime().multipliedBy(3); ; leaseTime = leaseTime.multipliedBy(2)) {
-            String name = newName();
+            Contender holder = new Contender(this);
+            String name = holder.name();
             long before = time().nanos();
-            Granted grant = take(new AcquireCommand(name, newHolder(), leaseTime, 0, 1));
+            Granted grant = holder.takeFor(leaseTime);
             boolean revoked = operate(directory -> directory
                     .inspect(name)
                     .filter(lock -> !lock.holds().isEmpty())
                     .flatMap(lock -> directory.revoke(name, lock.holds().get(0)))
                     .defaultIfEmpty(false));
             if (revoked) {
-                Replies.pollGrant(time(), backend().tryAcquire(command(name, newHolder())));
+                holder.rival().takeWhenFree();
                 assertThat(Duration.ofNanos(time().nanos() - before))
                         .isGreaterThanOrEqualTo(ContractTime.atLeast(grant.leaseTime()));
                 return;
@@ -158,23 +151,6 @@ public interface LockDirectoryContract extends LockBackendContract {
                     .as("the age of a lease that the operator could not revoke")
                     .isGreaterThanOrEqualTo(ContractTime.atLeast(grant.leaseTime()));
         }
-    }
-
-    private AcquireCommand command(String name, Holder holder) {
-        return new AcquireCommand(name, holder, longLeaseTime(), 0, 1);
-    }
-
-    private AttemptResult attempt(AcquireCommand command) {
-        return time().await(ShortLeases.attempt(backend(), command, time()));
-    }
-
-    private Granted take(AcquireCommand command) {
-        return Replies.grant(attempt(command));
-    }
-
-    private boolean isRenewed(String name, Holder holder) {
-        Renewal renewal = new Renewal(name, holder, longLeaseTime());
-        return time().await(backend().renew(List.of(renewal)).single()) instanceof RenewalResult.Renewed;
     }
 
     private boolean isListed(String name) {

@@ -1,11 +1,16 @@
 package io.reactivelock.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Granted;
 import java.time.Duration;
 import java.util.function.Predicate;
+import org.assertj.core.api.AbstractThrowableAssert;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import reactor.core.publisher.Mono;
 
 /** The contracts' expectations of a backend's replies. */
@@ -19,6 +24,13 @@ final class Replies {
 
     static long token(AttemptResult result) {
         return grant(result).token();
+    }
+
+    /** Asserts that a call fails permanently. */
+    static AbstractThrowableAssert<?, ? extends Throwable> assertRefused(ThrowingCallable call) {
+        return assertThatThrownBy(call)
+                .isInstanceOfSatisfying(
+                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(Kind.PERMANENT));
     }
 
     /** Repeats an attempt until it is granted, and returns the token. */

@@ -9,6 +9,7 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.LockBackend;
 import java.time.Duration;
@@ -206,7 +207,9 @@ final class Scene implements AutoCloseable {
     /** Waits until the lock is free, and acquires it through the observer for the given lease time. */
     Holder takeWhenFree(Duration leaseTime) {
         Holder holder = LockBackendContract.newHolder();
-        Replies.pollGrant(time, ShortLeases.attempt(observer, new AcquireCommand(name, holder, leaseTime, 0, 1), time));
+        Mono<AttemptResult> attempt = ShortLeases.call(
+                leaseTime, time, asked -> observer.tryAcquire(new AcquireCommand(name, holder, asked, 0, 1)));
+        Replies.pollGrant(time, attempt);
         outsiders.add(holder);
         return holder;
     }

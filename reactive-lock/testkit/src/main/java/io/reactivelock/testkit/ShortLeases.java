@@ -1,14 +1,7 @@
 package io.reactivelock.testkit;
 
-import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
-import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.spi.LockBackend;
-import io.reactivelock.spi.Renewal;
-import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import reactor.core.publisher.Mono;
@@ -20,42 +13,17 @@ import reactor.core.publisher.Mono;
 final class ShortLeases {
     private ShortLeases() {}
 
-    static Mono<AttemptResult> attempt(LockBackend backend, AcquireCommand command, ContractTime time) {
-        return call(
-                command.leaseTime(),
-                time,
-                leaseTime -> backend.tryAcquire(new AcquireCommand(
-                        command.name(),
-                        command.holder(),
-                        leaseTime,
-                        command.tokenAbove(),
-                        command.tokens(),
-                        command.permits())));
-    }
-
-    static Mono<RenewalResult> renew(
-            LockBackend backend, String name, Holder holder, Duration shortest, ContractTime time) {
-        return call(
-                shortest,
-                time,
-                leaseTime -> backend.renew(List.of(new Renewal(name, holder, leaseTime)))
-                        .single());
-    }
-
     /**
      * Renews a lease for a short time. Returns false if the backend reported it lost after that time had passed: such a
      * reply is correct, and shows nothing.
      *
      * @throws AssertionError if the renewal failed otherwise
      */
-    static boolean shorten(LockBackend backend, String name, Holder holder, Duration leaseTime, ContractTime time) {
+    static boolean shorten(Contender holder, Duration leaseTime, ContractTime time) {
         long sent = time.nanos();
-        RenewalResult result = time.await(renew(backend, name, holder, leaseTime, time));
-        boolean isOver = time.nanos() - sent >= leaseTime.toNanos();
-        boolean isRenewed = result instanceof RenewalResult.Renewed;
-        boolean isExpired = isOver && result instanceof RenewalResult.Lost;
-        if (!result.holder().equals(holder) || !(isRenewed || isExpired)) {
-            throw new AssertionError("The lease of " + holder + " must be renewed, but the result was " + result);
+        boolean isRenewed = holder.renew(leaseTime);
+        if (!isRenewed && time.nanos() - sent < leaseTime.toNanos()) {
+            throw new AssertionError("The lease of " + holder.holder() + " must be renewed, but was lost");
         }
         return isRenewed;
     }

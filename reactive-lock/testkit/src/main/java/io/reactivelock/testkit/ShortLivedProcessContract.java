@@ -1,10 +1,7 @@
 package io.reactivelock.testkit;
 
-import static io.reactivelock.testkit.LockBackendContract.newHolder;
-import static io.reactivelock.testkit.LockBackendContract.newName;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
@@ -33,10 +30,9 @@ public interface ShortLivedProcessContract extends LockBackendContract {
     @Test
     @DisplayName("H20: a process that tries once takes an expired lock, or warns; it takes no lock before its end")
     default void servesAProcessThatTriesOnce() {
-        String name = newName();
-        AcquireCommand kept = new AcquireCommand(name, newHolder(), leaseTime(), 0, 1);
+        Contender lock = new Contender(this);
         long sent = time().nanos();
-        Granted first = (Granted) inAProcess(backend -> ShortLeases.attempt(backend, kept, time()));
+        Granted first = inAProcess(lock, holder -> holder.takeFor(leaseTime()));
 
         AttemptResult result;
         Duration pause = leaseTime();
@@ -46,23 +42,19 @@ public interface ShortLivedProcessContract extends LockBackendContract {
                     .isLessThan(Duration.ofMinutes(2));
             time().await(Mono.delay(pause, time().scheduler()));
             pause = Duration.ofSeconds(4);
-            result = tryOnce(name);
-        } while (result instanceof Busy && !hasWarnedAbout(name));
+            result = inAProcess(lock, Contender::attempt);
+        } while (result instanceof Busy && !hasWarnedAbout(lock.name()));
 
         if (result instanceof Granted second) {
             assertThat(second.token()).isGreaterThan(first.token());
-            assertThat(tryOnce(name)).as("a try within the next lease").isInstanceOf(Busy.class);
+            inAProcess(lock, Contender::assertBusy); // within the next lease
         }
     }
 
-    private AttemptResult tryOnce(String name) {
-        return inAProcess(backend -> backend.tryAcquire(new AcquireCommand(name, newHolder(), longLeaseTime(), 0, 1)));
-    }
-
-    private AttemptResult inAProcess(Function<LockBackend, Mono<AttemptResult>> attempt) {
+    private <T> T inAProcess(Contender lock, Function<Contender, T> attempt) {
         LockBackend backend = another();
         try {
-            return time().await(attempt.apply(backend));
+            return attempt.apply(lock.rival().on(backend));
         } finally {
             time().await(backend.close().thenReturn(true));
         }

@@ -1,21 +1,16 @@
 package io.reactivelock.testkit;
 
-import static io.reactivelock.testkit.LockBackendContract.newHolder;
-import static io.reactivelock.testkit.LockBackendContract.newName;
-import static io.reactivelock.testkit.Replies.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal.Recheck;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -41,27 +36,26 @@ public interface WaitQueueContract extends LockBackendContract {
     @Test
     @DisplayName("Enqueuing for a free lock acquires it")
     default void grantsAFreeLockToWhoWouldWait() {
-        String name = newName();
-        Holder holder = newHolder();
-        long token = enter(name, holder);
-        assertThat(enter(name, holder)).isEqualTo(token);
+        Contender holder = new Contender(this);
+        long token = holder.enter();
+
+        assertThat(holder.enter()).isEqualTo(token);
     }
 
     @Test
     @DisplayName("D2: waiters are served in arrival order, with increasing tokens")
     default void servesWaitersInOrder() {
-        String name = newName();
         try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
-            Holder holder = newHolder();
-            long last = enter(name, holder);
-            List<Holder> waiters =
-                    IntStream.range(0, 5).mapToObj(i -> newHolder()).toList();
-            waiters.forEach(waiter -> line(name, waiter));
-            line(name, waiters.get(0)); // enqueuing again keeps the place
-            for (Holder waiter : waiters) {
-                release(name, holder);
-                turns.await(waiter);
-                long token = enter(name, waiter);
+            Contender holder = new Contender(this);
+            long last = holder.enter();
+            List<Contender> waiters = Stream.generate(holder::rival).limit(5).toList();
+            waiters.forEach(Contender::lineUp);
+            waiters.get(0).lineUp(); // enqueuing again keeps the place
+
+            for (Contender waiter : waiters) {
+                assertThat(holder.release()).isTrue();
+                turns.await(waiter.holder());
+                long token = waiter.enter();
                 assertThat(token).isGreaterThan(last);
                 last = token;
                 holder = waiter;
@@ -72,114 +66,105 @@ public interface WaitQueueContract extends LockBackendContract {
     @Test
     @DisplayName("tryAcquire never joins the queue")
     default void doesNotQueueAnAttempt() {
-        String name = newName();
-        Holder holder = newHolder();
-        enter(name, holder);
-        Holder trying = newHolder();
-        attempt(name, trying);
-        Holder waiter = newHolder();
-        line(name, waiter);
+        Contender holder = new Contender(this);
+        holder.enter();
+        Contender trying = holder.rival();
+        trying.attempt();
+        Holder waiter = holder.rival().lineUp().holder();
+
         try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
-            release(name, holder);
+            assertThat(holder.release()).isTrue();
             turns.await(waiter);
-            assertThat(turns.seenOf(trying, waiter)).containsExactly(waiter);
+            assertThat(turns.seenOf(trying.holder(), waiter)).containsExactly(waiter);
         }
     }
 
     @Test
     @DisplayName("tryAcquire never overtakes the queue")
     default void doesNotLetAnAttemptOvertakeTheQueue() {
-        String name = newName();
-        Holder holder = newHolder();
-        enter(name, holder);
-        Holder waiter = newHolder();
-        line(name, waiter);
+        Contender holder = new Contender(this);
+        holder.enter();
+        Contender waiter = holder.rival().lineUp();
+
         try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
-            release(name, holder);
-            assertThat(attempt(name, newHolder())).isInstanceOf(Busy.class);
-            turns.await(waiter);
-            enter(name, waiter);
+            assertThat(holder.release()).isTrue();
+            holder.rival().assertBusy();
+            turns.await(waiter.holder());
+            waiter.enter();
         }
     }
 
     @Test
     @DisplayName("F5: a waiter that has left the queue gets no turn")
     default void doesNotCallWhoLeft() {
-        String name = newName();
-        Holder holder = newHolder();
-        enter(name, holder);
-        Holder gone = newHolder();
-        Holder next = newHolder();
-        line(name, gone);
-        line(name, next);
-        leave(name, gone);
-        leave(name, gone);
+        Contender holder = new Contender(this);
+        holder.enter();
+        Contender gone = holder.rival().lineUp();
+        Holder next = holder.rival().lineUp().holder();
+        gone.leave();
+        gone.leave();
+
         try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
-            release(name, holder);
+            assertThat(holder.release()).isTrue();
             turns.await(next);
-            assertThat(turns.seenOf(gone, next)).containsExactly(next);
+            assertThat(turns.seenOf(gone.holder(), next)).containsExactly(next);
         }
     }
 
     @Test
     @DisplayName("A3: a waiter that leaves during its turn passes the turn on")
     default void passesOnATurn() {
-        String name = newName();
-        Holder holder = newHolder();
-        enter(name, holder);
-        Holder called = newHolder();
-        Holder next = newHolder();
-        line(name, called);
-        line(name, next);
+        Contender holder = new Contender(this);
+        holder.enter();
+        Contender called = holder.rival().lineUp();
+        Contender next = holder.rival().lineUp();
+
         try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
-            release(name, holder);
-            turns.await(called);
-            leave(name, called);
-            turns.await(next);
-            enter(name, next);
+            assertThat(holder.release()).isTrue();
+            turns.await(called.holder());
+            called.leave();
+            turns.await(next.holder());
+            next.enter();
         }
     }
 
     @Test
     @DisplayName("A3: a holder that leaves releases its grant to the next waiter")
     default void givesBackAGrant() {
-        String name = newName();
-        Holder holder = newHolder();
-        enter(name, holder);
-        Holder next = newHolder();
-        line(name, next);
+        Contender holder = new Contender(this);
+        holder.enter();
+        Contender next = holder.rival().lineUp();
+
         try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
-            leave(name, holder);
-            turns.await(next);
-            enter(name, next);
+            holder.leave();
+            turns.await(next.holder());
+            next.enter();
         }
     }
 
     @Test
     @DisplayName("C1: leaving does not affect another holder's lock")
     default void takesNothingFromOthers() {
-        String name = newName();
-        Holder holder = newHolder();
-        long token = enter(name, holder);
-        leave(name, newHolder());
-        assertThat(attempt(name, newHolder())).isInstanceOf(Busy.class);
-        assertThat(enter(name, holder)).isEqualTo(token);
+        Contender holder = new Contender(this);
+        long token = holder.enter();
+
+        holder.rival().leave();
+
+        holder.rival().assertBusy();
+        assertThat(holder.enter()).isEqualTo(token);
     }
 
     @Test
     @DisplayName("F2: a waiter that enqueues again after the expiry gets the lock without a signal")
     default void grantsAnExpiredLockToAWaiterThatAsksAgain() {
         ShortLeases.lengthen(leaseTime(), longLeaseTime(), leaseTime -> {
-            String name = newName();
-            Holder holder = newHolder();
-            enter(name, holder);
-            Holder waiter = newHolder();
-            line(name, waiter);
-
+            Contender holder = new Contender(this);
+            holder.enter();
+            Contender waiter = holder.rival().lineUp();
             // the lease becomes short only now, or it could end before the waiter has arrived
-            boolean isRenewed = ShortLeases.shorten(backend(), name, holder, leaseTime, time());
+            boolean isRenewed = ShortLeases.shorten(holder, leaseTime, time());
 
-            enterWhenFree(name, waiter);
+            waiter.enterWhenFree();
             return isRenewed;
         });
     }
@@ -187,18 +172,16 @@ public interface WaitQueueContract extends LockBackendContract {
     @Test
     @DisplayName("F1: a waiter that died before its turn does not block the queue")
     default void passesOverADeadWaiter() {
-        String name = newName();
-        Holder holder = newHolder();
-        enter(name, holder);
+        Contender holder = new Contender(this);
+        holder.enter();
         LockBackend silent = another();
         try {
-            time().await(silent.waitQueue().orElseThrow().enqueue(commandOf(name, newHolder()), Duration.ofSeconds(1)));
-            Holder alive = newHolder();
-            line(name, alive);
+            time().await(silent.waitQueue().orElseThrow().enqueue(holder.rival().command(), Duration.ofSeconds(1)));
+            Contender alive = holder.rival().lineUp();
 
-            release(name, holder);
+            assertThat(holder.release()).isTrue();
 
-            enterWhenFree(name, alive);
+            alive.enterWhenFree();
         } finally {
             time().await(silent.close().thenReturn(true));
         }
@@ -207,64 +190,30 @@ public interface WaitQueueContract extends LockBackendContract {
     @Test
     @DisplayName("F11: a holder with several tokens is notified when a waiter arrives")
     default void tellsAHolderThatOthersWait() {
-        String name = newName();
-        Holder holder = newHolder();
-        AcquireCommand several = new AcquireCommand(name, holder, longLeaseTime(), 0, 3);
+        Contender holder = new Contender(this);
+        AcquireCommand several = holder.command(0, 3);
         try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
-            AttemptResult result = time().await(queue().enqueue(several, CHECK));
-            assertThat(result)
-                    .isInstanceOfSatisfying(
-                            Granted.class,
-                            granted -> assertThat(granted.contended()).isFalse());
-            assertThat(time().await(queue().enqueue(several, CHECK))).isEqualTo(result);
-            line(name, newHolder());
-            if (((Granted) result).tokens() > 1) {
-                turns.awaitContended(holder);
+            Granted granted = Replies.grant(time().await(queue().enqueue(several, CHECK)));
+            assertThat(granted.contended()).isFalse();
+            assertThat(time().await(queue().enqueue(several, CHECK))).isEqualTo(granted);
+
+            holder.rival().lineUp();
+
+            if (granted.tokens() > 1) {
+                turns.awaitContended(holder.holder());
             }
         }
-        release(name, holder);
+        assertThat(holder.release()).isTrue();
     }
 
     @Test
     @DisplayName("D1: later tokens exceed all tokens that a grant reserved")
     default void givesTokensAboveAllThatAreReserved() {
-        String name = newName();
-        Holder holder = newHolder();
-        AttemptResult result =
-                time().await(queue().enqueue(new AcquireCommand(name, holder, longLeaseTime(), 0, 1_000), CHECK));
-        assertThat(result).isInstanceOf(Granted.class);
-        Granted granted = (Granted) result;
+        Contender holder = new Contender(this);
+        Granted granted = Replies.grant(time().await(queue().enqueue(holder.command(0, 1_000), CHECK)));
         assertThat(granted.tokens()).isBetween(1, 1_000);
-        release(name, holder);
-        assertThat(enter(name, newHolder())).isGreaterThanOrEqualTo(granted.token() + granted.tokens());
-    }
+        assertThat(holder.release()).isTrue();
 
-    private AcquireCommand commandOf(String name, Holder holder) {
-        return new AcquireCommand(name, holder, longLeaseTime(), 0, 1);
-    }
-
-    private AttemptResult attempt(String name, Holder holder) {
-        return time().await(backend().tryAcquire(commandOf(name, holder)));
-    }
-
-    private long enter(String name, Holder holder) {
-        return token(time().await(queue().enqueue(commandOf(name, holder), CHECK)));
-    }
-
-    private void enterWhenFree(String name, Holder holder) {
-        Replies.pollGrant(time(), queue().enqueue(commandOf(name, holder), CHECK));
-    }
-
-    private void line(String name, Holder holder) {
-        AttemptResult result = time().await(queue().enqueue(commandOf(name, holder), CHECK));
-        assertThat(result).isNotInstanceOf(Granted.class);
-    }
-
-    private void leave(String name, Holder holder) {
-        time().await(queue().leave(name, holder).thenReturn(true));
-    }
-
-    private void release(String name, Holder holder) {
-        assertThat(time().await(backend().release(name, holder))).isTrue();
+        assertThat(holder.rival().enter()).isGreaterThanOrEqualTo(granted.token() + granted.tokens());
     }
 }
