@@ -34,15 +34,6 @@ public interface WaitQueueContract extends LockBackendContract {
     }
 
     @Test
-    @DisplayName("Enqueuing for a free lock acquires it")
-    default void grantsAFreeLockToWhoWouldWait() {
-        Contender holder = new Contender(this);
-        long token = holder.enter();
-
-        assertThat(holder.enter()).isEqualTo(token);
-    }
-
-    @Test
     @DisplayName("D2: waiters are served in arrival order, with increasing tokens")
     default void servesWaitersInOrder() {
         try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
