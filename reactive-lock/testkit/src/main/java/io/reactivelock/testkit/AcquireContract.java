@@ -161,10 +161,7 @@ interface AcquireContract extends LockSubjectSource {
         assertThat(scene.network.calls(scene.acquireOperation())).isEqualTo(3);
 
         scene.network.next(scene.acquireOperation(), LockFault.refuse(Kind.PERMANENT));
-        assertThatThrownBy(scene::acquired)
-                .isInstanceOfSatisfying(
-                        LockBackendException.class,
-                        e -> assertThat(e.kind()).isEqualTo(Kind.PERMANENT));
+        Replies.assertRefused(scene::acquired);
         assertThat(scene.network.calls(scene.acquireOperation())).isEqualTo(4);
         assertThat(scene.isFree()).isTrue();
     }

@@ -131,7 +131,7 @@ public interface LockDirectoryContract extends LockBackendContract {
     @DisplayName("O3: a revoked lock becomes free without an operator, but not before its lease would have ended")
     default void freesARevokedLockAtTheEndOfItsLease() {
         // On a slow machine, a short lease can end before the revocation. Only then is a longer one taken.
-        for (Duration leaseTime = leaseTime().multipliedBy(3); ; leaseTime = leaseTime.multipliedBy(2)) {
+        ShortLeases.lengthen(leaseTime().multipliedBy(3), Duration.ofHours(1), leaseTime -> {
             Contender holder = new Contender(this);
             String name = holder.name();
             long before = time().nanos();
@@ -143,14 +143,12 @@ public interface LockDirectoryContract extends LockBackendContract {
                     .defaultIfEmpty(false));
             if (revoked) {
                 holder.rival().takeWhenFree();
-                assertThat(Duration.ofNanos(time().nanos() - before))
-                        .isGreaterThanOrEqualTo(ContractTime.atLeast(grant.leaseTime()));
-                return;
             }
             assertThat(Duration.ofNanos(time().nanos() - before))
-                    .as("the age of a lease that the operator could not revoke")
+                    .as(revoked ? "the age of a revoked lease" : "the age of a lease that could not be revoked")
                     .isGreaterThanOrEqualTo(ContractTime.atLeast(grant.leaseTime()));
-        }
+            return revoked;
+        });
     }
 
     private boolean isListed(String name) {

@@ -4,7 +4,7 @@ import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static io.reactivelock.testkit.LockBackendContract.newName;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.Holder;
+import io.reactivelock.Permits;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.ListedLock;
@@ -42,17 +42,13 @@ public interface LockListingContract extends LockDirectoryContract {
                 .limit(Rounds.of(0, names.size() / 120))
                 .toList();
         try {
-            takeAll(
-                    names,
-                    newHolder(),
-                    Stream.concat(Stream.of(backend()), helpers.stream()).toList());
+            takeAll(names, Stream.concat(Stream.of(backend()), helpers.stream()).toList());
         } finally {
             time().await(Flux.fromIterable(helpers).flatMap(LockBackend::close).then(Mono.just(true)));
         }
-        Holder releasing = newHolder();
-        takeAll(List.of(prefix + "released"), releasing);
-        assertThat(time().await(backend().release(prefix + "released", releasing)))
-                .isTrue();
+        Contender released = new Contender(this, backend(), prefix + "released", newHolder(), Permits.LOCK);
+        released.take();
+        assertThat(released.release()).isTrue();
 
         List<ListedPage> steps = pass(prefix);
         assertThat(steps).hasSizeGreaterThan(1);
@@ -65,8 +61,7 @@ public interface LockListingContract extends LockDirectoryContract {
         String base = newName();
         List<String> ends =
                 List.of("*", "?", "%", "_", "[a]", "\\", "{a}", "a", "A", "/", "'", ".", "\u00e4", "\ud83d\udd12");
-        Holder holder = newHolder();
-        takeAll(ends.stream().map(end -> base + end + "z").toList(), holder);
+        takeAll(ends.stream().map(end -> base + end + "z").toList(), List.of(backend()));
 
         Map<String, List<ListedPage>> passes = operate(directory -> Flux.fromIterable(ends)
                 .flatMap(
@@ -87,18 +82,13 @@ public interface LockListingContract extends LockDirectoryContract {
         assertThat(names(pass(""))).contains(base + "az");
     }
 
-    private void takeAll(List<String> names, Holder first) {
-        takeAll(names, first, List.of(backend()));
-    }
-
-    private void takeAll(List<String> names, Holder first, List<LockBackend> takers) {
+    private void takeAll(List<String> names, List<LockBackend> takers) {
         List<Boolean> granted = Batches.await(
                 time(),
                 names.size(),
                 Rounds.of(8, 64),
                 i -> takers.get(i % takers.size())
-                        .tryAcquire(
-                                new AcquireCommand(names.get(i), i == 0 ? first : newHolder(), longLeaseTime(), 0, 1))
+                        .tryAcquire(new AcquireCommand(names.get(i), newHolder(), longLeaseTime(), 0, 1))
                         .map(Granted.class::isInstance));
         assertThat(granted).hasSameSizeAs(names).containsOnly(true);
     }

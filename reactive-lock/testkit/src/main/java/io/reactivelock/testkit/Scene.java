@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -52,19 +51,13 @@ final class Scene implements AutoCloseable {
     private final List<Holder> outsiders = new ArrayList<>();
 
     Scene(LockSubjectSource source) {
-        this(source, UnaryOperator.identity());
+        this(source, (defaults, clock) -> defaults);
     }
 
-    Scene(LockSubjectSource source, UnaryOperator<LockClientOptions> options) {
-        this(source, source.time(), (defaults, clock) -> options.apply(defaults));
-    }
-
-    private Scene(
-            LockSubjectSource source,
-            ContractTime time,
-            BiFunction<LockClientOptions, Scheduler, LockClientOptions> options) {
+    /** @param options changes the clients' options, and gets the clock that follows {@link #skip} */
+    Scene(LockSubjectSource source, BiFunction<LockClientOptions, Scheduler, LockClientOptions> options) {
         this.source = source;
-        this.time = time;
+        time = source.time();
         Scheduler steady = time.options().scheduler().orElseGet(time::scheduler);
         clock = new SkippingClock(steady);
         backend = source.backend();
@@ -87,7 +80,7 @@ final class Scene implements AutoCloseable {
 
     /** Returns a scene whose clients follow {@link #skip}. */
     static Scene withSkippingClock(LockSubjectSource source) {
-        return new Scene(source, source.time(), LockClientOptions::scheduler);
+        return new Scene(source, LockClientOptions::scheduler);
     }
 
     /** Returns a request with a lease time and a wait time that outlast the test. */

@@ -40,9 +40,7 @@ final class TurnRecorder implements AutoCloseable {
     }
 
     void await(Holder holder) {
-        time.await(signals.mapNotNull(TurnRecorder::calledBy)
-                .filter(holder::equals)
-                .next());
+        awaitAny(List.of(holder));
     }
 
     void awaitAny(List<Holder> holders) {

@@ -20,7 +20,7 @@ interface WaitContract extends LockSubjectSource {
     @Test
     @DisplayName("F7: an acquire beyond maxWaiters fails immediately")
     default void boundsTheNumberOfWaiters() {
-        try (Scene scene = new Scene(this, options -> options.maxWaiters(1))) {
+        try (Scene scene = new Scene(this, (options, clock) -> options.maxWaiters(1))) {
             Lease held = scene.acquired();
             Scene.Waiter waiter = new Scene.Waiter(scene.client.acquire(scene.request()));
             assertThatThrownBy(() -> scene.await(scene.client.acquire(scene.request())))
