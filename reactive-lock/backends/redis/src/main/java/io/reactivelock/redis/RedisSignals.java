@@ -127,7 +127,7 @@ final class RedisSignals {
         if (words.length == 1) {
             return new WaitSignal.Contended(Holder.parse(message));
         }
-        // A grant without a time comes from another server than the waiter's attempt went to, so its age is unknown.
+        // In a Cluster, release 2027-01-09 can omit the time of a grant.
         if (words.length == 5) {
             return new WaitSignal.Turn(Holder.parse(words[0]));
         }

@@ -8,7 +8,7 @@
 -- outlives the lease by the retention, so the lease has ended when the key's remaining time is no longer than that.
 --
 -- A waiter's details in queue.lua: "<claim time> <retention> <token floor> <token count> <channel> <1 if its client
--- sends heartbeats, 2 if it is quiet, else 0> <the Cluster node that got its attempt, 0 if unknown, or nothing>".
+-- sends heartbeats, 2 if it is quiet, else 0> <nothing after a 1, else 0; earlier releases store a node>".
 -- A quiet waiter is the first of its queue in a Cluster. It checks rarely, so renew.lua reports an earlier end to it.
 --
 -- Heartbeats need a server without shards, and three more kinds of keys:
@@ -88,12 +88,6 @@ local function watch(lock, delay)
   end
 end
 
--- Identifies this server for a waiter: '' if it is the only one, else its Cluster node id, or nil if that is refused.
-local function node_id(request)
-  local id = request.heartbeats and '' or try('CLUSTER', 'MYID')
-  return type(id) == 'string' and id or nil
-end
-
 -- Returns whether a client has stopped sending heartbeats.
 local function is_silent(channel)
   if not batch.silent_clients then
@@ -120,8 +114,8 @@ local function pop(lock)
   local entry = try('HGET', lock.key .. ':waiters', holder)
   try('HDEL', lock.key .. ':waiters', holder)
   lock.contended = call('ZCARD', lock.key .. ':wait') > 0
-  local last_attempt, dead_after, claim, retention, floor, count, channel, heartbeats, node =
-    match(type(entry) == 'string' and entry or '', '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%S+) (%d) ?(%x*)$')
+  local last_attempt, dead_after, claim, retention, floor, count, channel, heartbeats =
+    match(type(entry) == 'string' and entry or '', '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%S+) (%d) ?%x*$')
   batch.saw_heartbeats = batch.saw_heartbeats or heartbeats == '1'
   if not last_attempt or time + 0 >= dead_after + 0
     or heartbeats == '1' and time - last_attempt > SILENCE and is_silent(channel) then
@@ -129,7 +123,7 @@ local function pop(lock)
   end
   return holder, {
     holder = holder, expiry = claim + retention * 1000, retention = retention, floor = floor, count = count,
-    channel = channel, heartbeats = heartbeats == '1', claim = claim, node = node,
+    channel = channel, heartbeats = heartbeats == '1', claim = claim,
   }
 end
 
@@ -167,7 +161,7 @@ local function pass_on(lock, request)
     if request and holder == request.holder then
       return grant_or_fail(lock, request)
     elseif waiter and holder ~= lock.holder and grant(lock, waiter) then
-      queue.publish_hand_off(waiter, lock.token, lock.count, lock.contended, waiter.node == node_id(waiter))
+      queue.publish_hand_off(waiter, lock.token, lock.count, lock.contended)
       return waiter.claim
     end
     batch.dead_waiters = batch.dead_waiters + 1
@@ -204,7 +198,7 @@ local function enqueue(lock, request, interval, left)
   interval = is_quiet and interval * request.stretch or interval
   batch.arrivals = batch.arrivals + 1
   local details = request.claim .. ' ' .. request.retention .. ' ' .. request.floor .. ' ' .. request.count .. ' '
-    .. request.channel .. (request.heartbeats and ' 1 ' or is_quiet and ' 2 ' or ' 0 ') .. (node_id(request) or '0')
+    .. request.channel .. (request.heartbeats and ' 1 ' or is_quiet and ' 2 0' or ' 0 0')
   return queue.enqueue(lock.key, request.holder, time + batch.arrivals, interval, math.huge, details)
 end
 

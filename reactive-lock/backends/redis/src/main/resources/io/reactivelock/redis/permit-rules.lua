@@ -192,7 +192,7 @@ local function write_and_notify(lock, expiry)
   write(lock, expiry)
   lock.served = {}
   for _, waiter in ipairs(served) do
-    local receivers = queue.publish_hand_off(waiter, waiter.token, '1', false, waiter.one_server)
+    local receivers = queue.publish_hand_off(waiter, waiter.token, '1', false)
     if receivers == 0 and waiter.one_server and time - waiter.last_attempt > SUBSCRIBE_TIME then
       remove_lease(lock, waiter.holder)
       if lock.contended then

@@ -64,10 +64,9 @@ local function enqueue(key, holder, arrival, interval, max_place, details)
 end
 
 -- Notifies a waiter's client of a grant, and returns the number of receivers. The message is
--- "<holder in hex> <token> <token count> <1 if others wait, else 0> <claim time, ms>[ <server time, µs>]".
--- The time is useless to a waiter that sent its attempt to another server, so the caller can omit it.
-local function publish_hand_off(waiter, token, count, contended, with_time)
-  local words = {hex(waiter.holder), token, count, contended and '1' or '0', waiter.claim, with_time and time or nil}
+-- "<holder in hex> <token> <token count> <1 if others wait, else 0> <claim time, ms> <server time, µs>".
+local function publish_hand_off(waiter, token, count, contended)
+  local words = {hex(waiter.holder), token, count, contended and '1' or '0', waiter.claim, time}
   return publish(waiter.channel, table.concat(words, ' '))
 end
 

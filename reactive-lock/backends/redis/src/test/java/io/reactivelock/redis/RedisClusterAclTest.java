@@ -128,16 +128,6 @@ class RedisClusterAclTest {
     }
 
     @Test
-    @DisplayName("F9: without +cluster|myid, a hand-off is confirmed by an attempt")
-    void confirmsAHandOffWithoutClusterMyid() throws IOException {
-        permitAllBut("+cluster|myid");
-        handsOff();
-        waitUntil(
-                "it is refused",
-                () -> nodes.stream().anyMatch(node -> RedisAclTest.refused(node).contains("cluster")));
-    }
-
-    @Test
     @DisplayName("the documented permissions are enough for a hand-off")
     void theDocumentedPermissionsAreEnoughForAHandOff() throws IOException {
         permitAllBut("");

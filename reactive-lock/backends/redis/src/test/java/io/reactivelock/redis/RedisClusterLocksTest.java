@@ -186,8 +186,8 @@ class RedisClusterLocksTest {
     }
 
     @Test
-    @DisplayName("F9: a hand-off by another node than the waiter's carries no time, because their clocks differ")
-    void aHandOffByAnotherNodeCarriesNoTime() {
+    @DisplayName("F3: a waiter gets its hand-off from another node after its slot has moved")
+    void handsOffAfterASlotHasMoved() {
         String name = "moved";
         Holder owner = holder();
         Holder silent = holder();
@@ -204,7 +204,8 @@ class RedisClusterLocksTest {
                             .isInstanceOf(Queued.class);
                     get(backend.release(name, owner));
                 })
-                .expectNext(new WaitSignal.Turn(silent))
+                .expectNextMatches(signal -> signal instanceof WaitSignal.HandOff handOff
+                        && handOff.holder().equals(silent))
                 .then(() -> {
                     assertThat(get(backend.enqueue(command(name, silent), CHECK)))
                             .isInstanceOf(Granted.class);
