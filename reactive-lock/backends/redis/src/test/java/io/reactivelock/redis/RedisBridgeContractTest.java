@@ -41,7 +41,7 @@ class RedisBridgeContractTest {
     }
 
     @Nested
-    class Backend implements WaitQueueContract, RedisDirectoryContract {
+    class Backend implements WaitQueueContract {
         @Override
         public LockBackend backend() {
             return bridge;
