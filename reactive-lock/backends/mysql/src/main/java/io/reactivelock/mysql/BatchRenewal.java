@@ -6,18 +6,13 @@ import static io.reactivelock.mysql.MySqlValues.WRITABLE;
 import static io.reactivelock.mysql.MySqlValues.bytes;
 import static io.reactivelock.mysql.MySqlValues.number;
 
-import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.sql.internal.RowRenewal;
 import io.reactivelock.sql.internal.SqlValues;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import reactor.core.publisher.Flux;
@@ -45,9 +40,6 @@ final class BatchRenewal extends RowRenewal {
     private static final String WAITED =
             "GREATEST(0, MOD(TIMESTAMPDIFF(MICROSECOND, NOW(6), SYSDATE(6)) + 86460000000, 900000000) - 60000000)";
 
-    private static final BinaryOperator<Renewal> LONGER =
-            BinaryOperator.maxBy(Comparator.comparing(Renewal::leaseTime));
-
     private final MySqlConnections connections;
     private final Doorbell doorbell;
     private final String table;
@@ -70,15 +62,7 @@ final class BatchRenewal extends RowRenewal {
 
     @Override
     protected Flux<Reply> renewUnlockedRows(List<Renewal> renewals) {
-        Map<Lease, Renewal> distinct =
-                renewals.stream().collect(Collectors.toMap(Lease::of, renewal -> renewal, LONGER, LinkedHashMap::new));
-        Map<Lease, List<Renewal>> asked = renewals.stream().collect(Collectors.groupingBy(Lease::of));
-        return Flux.fromIterable(distinct.values())
-                .buffer(PER_STATEMENT)
-                .concatMap(this::renewTogether)
-                .flatMapIterable(reply -> asked.getOrDefault(Lease.of(reply.due()), List.of()).stream()
-                        .map(each -> new Reply(each, reply.outcome()))
-                        .toList());
+        return Flux.fromIterable(renewals).buffer(PER_STATEMENT).concatMap(this::renewTogether);
     }
 
     private Flux<Reply> renewTogether(List<Renewal> batch) {
@@ -175,11 +159,5 @@ final class BatchRenewal extends RowRenewal {
             parameters.addAll(List.of(bytes(due.name()), bytes(due.holder()), SqlValues.millis(due.leaseTime())));
         }
         return parameters;
-    }
-
-    private record Lease(String name, Holder holder) {
-        static Lease of(Renewal renewal) {
-            return new Lease(renewal.name(), renewal.holder());
-        }
     }
 }
