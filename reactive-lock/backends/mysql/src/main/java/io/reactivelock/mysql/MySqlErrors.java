@@ -85,13 +85,8 @@ final class MySqlErrors {
 
     private static String remedy(Throwable error) {
         if (MySqlFailure.isMissingObject(error)) {
-            String message = String.valueOf(error.getMessage());
-            if (message.contains("reactive_lock_permit") || message.contains("reactive_lock_limit")) {
-                return "the tables or procedures for permits are missing; run createSchema() or reactive_lock_permits.sql";
-            }
-            return message.contains("reactive_lock_note")
-                    ? "the table or procedures for notes are missing; run createSchema() or reactive_lock_notes.sql"
-                    : "the lock tables or procedures are missing; run createSchema() or reactive_lock.sql";
+            return "a table or procedure of the locks is missing; run createSchema(), or reactive_lock.sql,"
+                    + " reactive_lock_permits.sql, reactive_lock_notes.sql and reactive_lock_revoke.sql";
         }
         if (MySqlFailure.isDenied(error)) {
             return "the MySQL user lacks a privilege; grant SELECT, INSERT, UPDATE, DELETE and EXECUTE on the database,"
