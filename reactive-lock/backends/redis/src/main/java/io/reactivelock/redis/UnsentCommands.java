@@ -4,8 +4,6 @@ import static io.reactivelock.shared.internal.reflection.ForeignMember.field;
 
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.api.StatefulConnection;
-import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
-import io.lettuce.core.cluster.models.partitions.RedisClusterNode;
 import io.lettuce.core.protocol.DefaultEndpoint;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -34,16 +32,7 @@ final class UnsentCommands {
 
     /** Makes the close of a connection drop these commands. */
     static void dropAtClose(StatefulConnection<String, String> connection) {
-        if (connection instanceof StatefulRedisClusterConnection<String, String> cluster) {
-            for (RedisClusterNode node : cluster.getPartitions()) {
-                if (node.is(RedisClusterNode.NodeFlag.UPSTREAM)) {
-                    cluster.getConnectionAsync(
-                                    node.getUri().getHost(), node.getUri().getPort())
-                            .thenAccept(UnsentCommands::dropAtClose)
-                            .exceptionally(closed -> null); // a connection that never opened has sent nothing
-                }
-            }
-        } else if (connection instanceof RedisChannelHandler<?, ?> handler) {
+        if (connection instanceof RedisChannelHandler<?, ?> handler) {
             dropAtClose(handler.getChannelWriter());
         }
     }
