@@ -24,6 +24,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
 
 /**
  * Locks on Redis 6.2 or newer: standalone, behind Sentinel, or a Cluster.
@@ -47,14 +48,27 @@ public final class RedisLockBackend extends DelegatingLockBackend implements Wai
     private final RedisConnections connections;
     private final RedisOptions options;
     private final RedisLocks locks;
-    private final RedisWaitQueue queue;
+    private final RedisSignals signals;
+
+    /** Spares the checks of idle waiters in a Cluster. Null on a single master, and with a legacy key prefix. */
+    private final @Nullable ClusterWaiters cluster;
 
     private RedisLockBackend(RedisConnections connections, RedisOptions options) {
         super(new RedisLocks(connections, options));
         this.connections = connections;
         this.options = options;
         this.locks = (RedisLocks) backend();
-        this.queue = new RedisWaitQueue(connections, locks);
+        LocalTurns turns = new LocalTurns();
+        Scheduler timer = connections.timer;
+        this.cluster = connections.topology == CLUSTER && options.legacyKeyPrefix() == null
+                ? new ClusterWaiters(
+                        locks, new NodeHeartbeats(connections.renewals, locks.channel, timer), turns, timer)
+                : null;
+        this.signals = new RedisSignals(
+                requireNonNull(connections.pubSub),
+                locks.channel,
+                turns,
+                cluster == null ? message -> false : cluster::onMessage);
     }
 
     static RedisLockBackend on(RedisConnections connections) {
@@ -315,23 +329,31 @@ public final class RedisLockBackend extends DelegatingLockBackend implements Wai
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
-        return queue.enqueue(command, checkInterval);
+        if (cluster != null) {
+            return cluster.enqueue(command, checkInterval);
+        }
+        Mono<AttemptResult> attempt = locks.attempt(command, checkInterval);
+        return options.legacyKeyPrefix() == null ? attempt : signals.expectIfQueued(attempt);
     }
 
     @Override
     public Mono<Void> leave(String name, Holder holder) {
-        return queue.leave(name, holder);
+        Mono<Void> leave = locks.leave(name, holder);
+        ClusterWaiters waiters = cluster;
+        return waiters == null ? leave : leave.doFirst(() -> waiters.forget(holder));
     }
 
     @Override
     public Flux<WaitSignal> signals() {
-        return queue.signals();
+        return cluster == null ? signals.signals() : signals.signals().doOnNext(cluster::onSignal);
     }
 
     /** Empty in a Cluster, where the backend sends its own heartbeat to each node, and with a legacy key prefix. */
     @Override
     public Optional<Mono<Void>> heartbeat() {
-        return queue.heartbeat();
+        return cluster == null && options.legacyKeyPrefix() == null
+                ? Optional.of(locks.heartbeat().doFirst(signals::expectMessage))
+                : Optional.empty();
     }
 
     String channel() {
@@ -345,6 +367,6 @@ public final class RedisLockBackend extends DelegatingLockBackend implements Wai
 
     @Override
     public Mono<Void> connect() {
-        return queue.connect().then(locks.connect());
+        return signals.connect().then(locks.connect());
     }
 }

@@ -21,8 +21,8 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
- * The parts of {@link RedisWaitQueue} for a Cluster, on virtual time. A test waits for the replies of one step
- * before it moves the time, so a slow machine wakes no waiter.
+ * The wait queue of a backend for a Cluster, on virtual time. A test waits for the replies of one step before it moves
+ * the time, so a slow machine wakes no waiter.
  */
 final class SteppedClusterQueue implements WaitQueue {
     private final RedisClusterClient client;
