@@ -1,15 +1,11 @@
 package io.reactivelock.redis;
 
-import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisCommandExecutionException;
-import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.api.StatefulConnection;
-import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
@@ -27,7 +23,7 @@ import reactor.core.publisher.Mono;
  *
  * <p>Without SCAN, {@link CopySweep} cannot work, and the copies would fill the server.
  */
-final class EvictionPolicy implements RedisConnectionStateListener {
+final class EvictionPolicy extends ServerWatch {
     private static final Pattern POLICY = Pattern.compile("\\bmaxmemory_policy:(\\S+)");
     private static final Pattern NO_LIMIT = Pattern.compile("\\bmaxmemory:0\\b");
     private static final Duration REPLY_TIMEOUT = Duration.ofMinutes(1);
@@ -41,30 +37,6 @@ final class EvictionPolicy implements RedisConnectionStateListener {
 
     private volatile Evicts evicts = Evicts.UNKNOWN_KEYS;
     private volatile CompletableFuture<Void> lastQuery = CompletableFuture.allOf();
-    private volatile @Nullable StatefulConnection<String, String> watched;
-
-    /** Asks a new connection. The previous reply counts until this one has come. */
-    void watch(StatefulConnection<String, String> connection) {
-        stop();
-        watched = connection;
-        connection.addListener(this);
-        ask(connection);
-    }
-
-    void stop() {
-        StatefulConnection<String, String> connection = watched;
-        if (connection != null) {
-            connection.removeListener(this);
-        }
-    }
-
-    @Override
-    public void onRedisConnected(RedisChannelHandler<?, ?> connected, SocketAddress address) {
-        StatefulConnection<String, String> connection = watched;
-        if (connection != null) {
-            ask(connection);
-        }
-    }
 
     /** Returns whether calls may be sent without {@link #check}. */
     boolean isSafe() {
@@ -96,7 +68,9 @@ final class EvictionPolicy implements RedisConnectionStateListener {
         return evicts == Evicts.NO_KEYS ? script : script.withCopies();
     }
 
-    private void ask(StatefulConnection<String, String> connection) {
+    /** The previous reply counts until this one has come. */
+    @Override
+    void ask(StatefulConnection<String, String> connection) {
         lastQuery = RedisScript.send(
                         connection, MasterRead.INFO, () -> RedisScript.args().add("memory"))
                 .defaultIfEmpty("")

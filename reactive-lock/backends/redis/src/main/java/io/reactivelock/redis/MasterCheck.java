@@ -2,10 +2,8 @@ package io.reactivelock.redis;
 
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisCommandExecutionException;
-import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.api.StatefulConnection;
-import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -17,7 +15,7 @@ import reactor.core.publisher.Mono;
  *
  * <p>A replica is asked again at each use, because a promotion does not close its connections.
  */
-final class MasterCheck implements RedisConnectionStateListener {
+final class MasterCheck extends ServerWatch {
     private enum Role {
         MASTER,
         WRITABLE_REPLICA,
@@ -29,8 +27,6 @@ final class MasterCheck implements RedisConnectionStateListener {
 
     /** The role of the connected server; incomplete until the server has replied. */
     private volatile CompletableFuture<Role> role = new CompletableFuture<>();
-
-    private volatile @Nullable StatefulConnection<String, String> watched;
 
     /** The predecessor of the watched connection. Its end says nothing about the new server. */
     private volatile @Nullable Object retired;
@@ -67,29 +63,11 @@ final class MasterCheck implements RedisConnectionStateListener {
         return replication.contains("role:slave");
     }
 
-    /** Starts to check a connection. Call it before the first command is sent. */
+    @Override
     void watch(StatefulConnection<String, String> connection) {
         if (enabled) {
-            stop();
             retired = watched;
-            watched = connection;
-            connection.addListener(this);
-            ask(connection);
-        }
-    }
-
-    void stop() {
-        StatefulConnection<String, String> connection = watched;
-        if (connection != null) {
-            connection.removeListener(this);
-        }
-    }
-
-    @Override
-    public void onRedisConnected(RedisChannelHandler<?, ?> connected, SocketAddress address) {
-        StatefulConnection<String, String> connection = watched;
-        if (connection != null) {
-            ask(connection);
+            super.watch(connection);
         }
     }
 
@@ -106,12 +84,13 @@ final class MasterCheck implements RedisConnectionStateListener {
         last.complete(Role.UNKNOWN);
     }
 
-    private void ask(StatefulConnection<String, String> connection) {
+    @Override
+    void ask(StatefulConnection<String, String> connection) {
         CompletableFuture<Role> answer = new CompletableFuture<>();
         replace(answer);
-        RedisScript.send(connection, MasterRead.INFO, () -> RedisScript.args().add("replication"))
+        replication(connection)
                 .map(MasterCheck::parseRole)
-                .onErrorResume(e -> Mono.just(e instanceof RedisCommandExecutionException ? Role.MASTER : Role.UNKNOWN))
+                .onErrorReturn(Role.UNKNOWN)
                 .subscribe(answer::complete);
     }
 
