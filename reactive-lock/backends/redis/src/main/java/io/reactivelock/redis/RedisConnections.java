@@ -187,6 +187,11 @@ final class RedisConnections {
         return Mono.fromFuture(() -> client.shutdownAsync(1, 2_000, TimeUnit.MILLISECONDS));
     }
 
+    /** Creates a batcher on the connection for commands. */
+    CommandBatcher newBatcher(ScriptKeys keys, RedisScript script) {
+        return new CommandBatcher(commands, commandsMaster, eviction, keys, script, timer);
+    }
+
     private void commandsOpened(StatefulConnection<String, String> opened) {
         commandsMaster.watch(opened);
         eviction.watch(opened);

@@ -44,13 +44,7 @@ final class RedisDirectory implements LockDirectory, LockListing {
 
     RedisDirectory(RedisConnections connections, ScriptKeys keys) {
         this.connections = connections;
-        this.batcher = new CommandBatcher(
-                connections.commands,
-                connections.commandsMaster,
-                connections.eviction,
-                keys,
-                keys.arePermits() ? PERMITS : LOCKS,
-                connections.timer);
+        this.batcher = connections.newBatcher(keys, keys.arePermits() ? PERMITS : LOCKS);
         this.scan = new KeyScan(keys.patterns(false));
         this.scanWithCopies = new KeyScan(keys.patterns(true));
     }

@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -62,13 +63,9 @@ final class RedisRenewals {
                         .collect(Collectors.groupingBy(renewal -> SlotHash.getSlot(keys.of(renewal.name()))))
                         .values()
                 : List.of(renewals);
-        List<List<Renewal>> calls = new ArrayList<>();
-        for (List<Renewal> group : groups) {
-            for (int from = 0; from < group.size(); from += RENEWALS_PER_CALL) {
-                calls.add(group.subList(from, Math.min(from + RENEWALS_PER_CALL, group.size())));
-            }
-        }
-        return calls;
+        return groups.stream()
+                .flatMap(group -> group.stream().gather(Gatherers.windowFixed(RENEWALS_PER_CALL)))
+                .toList();
     }
 
     private Flux<RenewalResult> call(

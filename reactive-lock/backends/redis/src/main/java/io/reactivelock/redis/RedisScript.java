@@ -118,7 +118,7 @@ final class RedisScript {
             ProtocolKeyword type,
             Supplier<CommandArgs<String, String>> args,
             Runnable onLostReply) {
-        return Mono.fromFuture(() -> dispatch(connection, type, args.get(), StringCodec.UTF8, onLostReply));
+        return Mono.fromFuture(() -> dispatch(connection, type, args.get(), onLostReply));
     }
 
     /**
@@ -131,10 +131,8 @@ final class RedisScript {
             StatefulConnection<String, String> connection,
             ProtocolKeyword type,
             CommandArgs<String, String> args,
-            StringCodec replyCodec,
             Runnable onLostReply) {
-        AsyncCommand<String, String, String> command =
-                new AsyncCommand<>(new TrackedCommand(type, args, replyCodec, onLostReply));
+        AsyncCommand<String, String, String> command = new AsyncCommand<>(new TrackedCommand(type, args, onLostReply));
         RedisCommand<String, String, String> wrapper = connection.dispatch(command);
         if (wrapper != command) {
             // A Cluster connection writes the wrapper, which would not see a cancellation.

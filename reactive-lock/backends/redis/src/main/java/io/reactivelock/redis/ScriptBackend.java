@@ -51,13 +51,7 @@ abstract class ScriptBackend implements LockBackend {
     ScriptBackend(
             RedisConnections connections, RedisOptions options, ScriptKeys keys, RedisScript script, String channel) {
         this.options = options;
-        this.batcher = new CommandBatcher(
-                connections.commands,
-                connections.commandsMaster,
-                connections.eviction,
-                keys,
-                script,
-                connections.timer);
+        this.batcher = connections.newBatcher(keys, script);
         this.channel = channel;
         this.sweep = new CopySweep(options.keyPrefix(), connections);
     }

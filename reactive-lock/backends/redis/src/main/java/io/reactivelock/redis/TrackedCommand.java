@@ -17,11 +17,10 @@ final class TrackedCommand extends Command<String, String, String> {
     private volatile boolean unanswered;
 
     /** @param onLostReply runs before the command ends, on any thread and possibly several times */
-    TrackedCommand(
-            ProtocolKeyword type, CommandArgs<String, String> args, StringCodec replyCodec, Runnable onLostReply) {
+    TrackedCommand(ProtocolKeyword type, CommandArgs<String, String> args, Runnable onLostReply) {
         super(type, null, args);
         this.onLostReply = onLostReply;
-        this.output = new ValueOutput<>(replyCodec) {
+        this.output = new ValueOutput<>(StringCodec.UTF8) {
             // An error reply is an answer. Lettuce writes the command again if that reply is a redirect.
             @Override
             public void setError(ByteBuffer reply) {
