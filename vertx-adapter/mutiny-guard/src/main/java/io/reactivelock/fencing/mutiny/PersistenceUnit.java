@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.mutiny;
 
+import io.reactivelock.mutiny.internal.Libraries;
 import io.smallrye.mutiny.Uni;
 import io.vertx.core.Future;
 import io.vertx.sqlclient.Pool;
@@ -8,9 +9,7 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -27,16 +26,12 @@ import org.hibernate.reactive.pool.ReactiveConnection;
 import org.hibernate.reactive.pool.ReactiveConnectionPool;
 import org.hibernate.reactive.session.ReactiveSession;
 import org.jspecify.annotations.Nullable;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
  * Opens sessions on a given connection. Hibernate Reactive has no API for that, so this class uses its internals. Their
  * packages depend on the version. The constructor finds them all, so that an unknown version fails at startup.
  */
 final class PersistenceUnit {
-    private static final Logger LOG = Loggers.getLogger(FencedSessions.class);
-
     private final Pool pool;
     private final SessionFactoryImplementor core;
     private final JdbcServices services;
@@ -69,10 +64,8 @@ final class PersistenceUnit {
             options = options(parameters[1], core);
             newMutinySession =
                     internal("mutiny", "MutinySessionImpl").getConstructor(ReactiveSession.class, factory.getClass());
-            isRollbackOnly = find("session", "RollbackOnlyTransactions").stream()
-                    .flatMap(type -> Stream.of(type.getMethods()))
-                    .filter(method -> method.getName().equals("isMarkedForRollbackOnly"))
-                    .findAny();
+            isRollbackOnly = Libraries.findInHibernate("session", "RollbackOnlyTransactions")
+                    .flatMap(type -> Libraries.method(type, "isMarkedForRollbackOnly"));
             requireStepsOfTransaction();
         } catch (ReflectiveOperationException | LinkageError e) {
             throw new IllegalStateException(
@@ -97,35 +90,12 @@ final class PersistenceUnit {
         ReactiveActionQueue.class.getMethod("afterTransactionCompletion", boolean.class);
     }
 
-    /** Version 5 has renamed each package {@code impl} to {@code internal}. */
-    private static Optional<Class<?>> find(String area, String name) {
-        for (String folder : List.of("internal", "impl")) {
-            try {
-                return Optional.of(Class.forName(String.join(".", "org.hibernate.reactive", area, folder, name)));
-            } catch (ClassNotFoundException otherVersion) {
-                LOG.trace("This version of Hibernate Reactive has no class {} in a package {}", name, folder);
-            }
-        }
-        return Optional.empty();
-    }
-
     private static Object create(Constructor<?> constructor, Object... arguments) {
-        return reflect(() -> constructor.newInstance(arguments));
-    }
-
-    /** Lets Hibernate's own exceptions pass through. */
-    private static Object reflect(Callable<Object> call) {
-        try {
-            return call.call();
-        } catch (Exception e) {
-            throw e.getCause() instanceof RuntimeException own
-                    ? own
-                    : new IllegalStateException("cannot call Hibernate Reactive", e);
-        }
+        return Libraries.call(constructor, null, arguments);
     }
 
     static Class<?> internal(String area, String name) throws ClassNotFoundException {
-        return find(area, name).orElseThrow(() -> new ClassNotFoundException(name));
+        return Libraries.findInHibernate(area, name).orElseThrow(() -> new ClassNotFoundException(name));
     }
 
     private static Constructor<?> constructor(Class<?> type, int parameters) throws NoSuchMethodException {
@@ -190,7 +160,7 @@ final class PersistenceUnit {
     /** Tells whether Hibernate would roll back its own transaction, because an operation of the session has failed. */
     boolean isRollbackOnly(ReactiveSession session) {
         return isRollbackOnly
-                .map(method -> (Boolean) reflect(() -> method.invoke(null, session)))
+                .map(method -> (Boolean) Libraries.call(method, null, session))
                 .orElse(false);
     }
 }

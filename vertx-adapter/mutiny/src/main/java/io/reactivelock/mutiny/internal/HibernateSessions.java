@@ -1,5 +1,8 @@
 package io.reactivelock.mutiny.internal;
 
+import static io.reactivelock.mutiny.internal.Libraries.findInHibernate;
+import static io.reactivelock.mutiny.internal.Libraries.method;
+
 import io.reactivelock.shared.internal.Warnings;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -94,8 +97,8 @@ final class HibernateSessions {
         Object marker = new Object();
         String outcome = "";
         try {
-            Class<?> store = ofContext("VertxContext");
-            Class<?> keyType = ofContext("BaseKey");
+            Class<?> store = findInHibernate("context", "VertxContext").orElseThrow();
+            Class<?> keyType = findInHibernate("context", "BaseKey").orElseThrow();
             Object key = keyType.getConstructor(Class.class, String.class).newInstance(Object.class, "probe");
             Method put = method(store, "put").orElseThrow();
             put.invoke(store.getConstructor().newInstance(), key, marker);
@@ -107,13 +110,6 @@ final class HibernateSessions {
                     + " may not be rejected. Take each lock before its transaction, or use version 3.2 to 5.1."
                     + outcome);
         }
-    }
-
-    private static Class<?> ofContext(String name) {
-        return Libraries.find(
-                        "org.hibernate.reactive.context.internal." + name,
-                        "org.hibernate.reactive.context.impl." + name)
-                .orElseThrow();
     }
 
     /** Asks the connection, because a session has a "current transaction" as soon as its {@code Uni} is built. */
@@ -149,12 +145,6 @@ final class HibernateSessions {
         return method(type, name)
                 .orElseThrow(() -> new IllegalStateException("cannot tell whether this version of Hibernate Reactive"
                         + " has an open transaction; use version 3.2 to 5.1"));
-    }
-
-    private static Optional<Method> method(Class<?> type, String name) {
-        return Stream.of(type.getMethods())
-                .filter(method -> method.getName().equals(name))
-                .findAny();
     }
 
     private static Stream<Class<?>> supertypes(Class<?> type) {

@@ -1,12 +1,14 @@
 package io.reactivelock.mutiny.internal;
 
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reflection on optional libraries, whose internal names depend on their version. */
-final class Libraries {
+public final class Libraries {
     private Libraries() {}
 
     /** Returns the first of the classes that exists. */
@@ -14,6 +16,12 @@ final class Libraries {
         return Stream.of(names)
                 .flatMap(name -> load(name, Libraries.class.getClassLoader()).stream())
                 .findFirst();
+    }
+
+    /** Finds an internal class of Hibernate Reactive, whose version 5 has renamed each package {@code impl}. */
+    public static Optional<Class<?>> findInHibernate(String area, String name) {
+        String parent = "org.hibernate.reactive." + area;
+        return find(parent + ".internal." + name, parent + ".impl." + name);
     }
 
     /** Tells whether the application has a class that this module cannot see. */
@@ -30,14 +38,23 @@ final class Libraries {
         }
     }
 
-    /** Calls a method, whose own unchecked exception passes through. */
-    static Object call(Method method, @Nullable Object receiver, Object... arguments) {
+    /** Finds a public method that has no overloads. */
+    public static Optional<Method> method(Class<?> type, String name) {
+        return Stream.of(type.getMethods())
+                .filter(method -> method.getName().equals(name))
+                .findAny();
+    }
+
+    /** Calls a method or a constructor, whose own unchecked exception passes through. */
+    public static Object call(Executable member, @Nullable Object receiver, Object... arguments) {
         try {
-            return method.invoke(receiver, arguments);
+            return member instanceof Method method
+                    ? method.invoke(receiver, arguments)
+                    : ((Constructor<?>) member).newInstance(arguments);
         } catch (ReflectiveOperationException e) {
             throw e.getCause() instanceof RuntimeException own
                     ? own
-                    : new IllegalStateException("cannot call " + method, e);
+                    : new IllegalStateException("cannot call " + member, e);
         }
     }
 }
