@@ -11,8 +11,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Subscription;
-import reactor.core.publisher.BaseSubscriber;
+import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -85,9 +84,32 @@ final class PageExchange {
         reply.headers().forEach(response::putHeader);
         if (reply.isStream()) {
             response.setChunked(true);
-            reply.stream().subscribe(new Updates());
+            reply.stream()
+                    .concatMap(this::send, 0)
+                    .takeWhile(isSent -> isSent)
+                    .subscribe(null, this::fail, () -> context.runOnContext(now -> end()));
         } else {
             var _ = response.end(reply.body()); // a failure means that the browser has left
+        }
+    }
+
+    /**
+     * Emits whether an update has left. The next one is requested only then, so that none queues up. An update also
+     * finds a closed connection, because the response's only close handler may be in use by Vert.x Web.
+     */
+    private Mono<Boolean> send(String update) {
+        return Mono.create(sink -> context.runOnContext(now -> {
+            if (isOver()) {
+                sink.success(false);
+            } else {
+                response.write(update).onComplete(sent -> sink.success(sent.succeeded()));
+            }
+        }));
+    }
+
+    private void end() {
+        if (!isOver()) {
+            var _ = response.end();
         }
     }
 
@@ -109,41 +131,5 @@ final class PageExchange {
     /** The browser may have left, or a timeout handler may have answered. */
     private boolean isOver() {
         return response.closed() || response.ended();
-    }
-
-    /**
-     * A subscriber that requests the next update when the last one has left, so that none queues up. The next update
-     * also finds a closed connection, because the response's only close handler may be in use by Vert.x Web.
-     */
-    private final class Updates extends BaseSubscriber<String> {
-        @Override
-        protected void hookOnSubscribe(Subscription subscription) {
-            request(1);
-        }
-
-        @Override
-        protected void hookOnNext(String update) {
-            context.runOnContext(now -> {
-                if (isOver()) {
-                    dispose();
-                } else {
-                    response.write(update).onSuccess(sent -> request(1)).onFailure(gone -> dispose());
-                }
-            });
-        }
-
-        @Override
-        protected void hookOnComplete() {
-            context.runOnContext(now -> {
-                if (!isOver()) {
-                    var _ = response.end();
-                }
-            });
-        }
-
-        @Override
-        protected void hookOnError(Throwable failure) {
-            fail(failure);
-        }
     }
 }
