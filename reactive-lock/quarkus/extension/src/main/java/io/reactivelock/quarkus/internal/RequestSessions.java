@@ -17,7 +17,10 @@ import jakarta.transaction.Status;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import org.hibernate.SharedSessionContract;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -68,21 +71,14 @@ class RequestSessions implements BlockingCall.Preparation {
 
     @RequestScoped
     static class Opened {
-        private final List<State> states = new ArrayList<>();
+        private final Map<SharedSessionContract, State> states = new ConcurrentHashMap<>();
 
-        synchronized List<State> all() {
-            return List.copyOf(states);
+        Collection<State> all() {
+            return states.values();
         }
 
-        synchronized State stateOf(SharedSessionContract session) {
-            for (State state : states) {
-                if (state.session == session) {
-                    return state;
-                }
-            }
-            State first = new State(session);
-            states.add(first);
-            return first;
+        State stateOf(SharedSessionContract session) {
+            return states.computeIfAbsent(session, State::new);
         }
     }
 
