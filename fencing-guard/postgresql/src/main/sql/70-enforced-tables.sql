@@ -53,7 +53,7 @@ $guard$;
 -- expression over the columns of a row, and must name objects outside pg_catalog with their schema. Idempotent. It
 -- waits for the table only if a trigger is missing, is disabled or has another expression. The triggers' condition is
 -- an overload of fencing_guard_resource, in which the usual row costs one cached query.
-CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enforce_3(
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enforce(
     p_table regclass, p_resource text, p_lock_timeout integer DEFAULT 5000
 ) RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE
@@ -158,7 +158,7 @@ END
 $guard$;
 
 -- Makes a table accept unguarded writes again. Idempotent.
-CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_lift_2(p_table regclass, p_lock_timeout integer DEFAULT 5000)
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_lift(p_table regclass, p_lock_timeout integer DEFAULT 5000)
 RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE
     v_dropped record;

@@ -73,11 +73,11 @@ final class FenceTable implements AutoCloseable {
     }
 
     String raise(long token) {
-        return "CALL " + (isPostgres ? "fencing_guard3_raise(" : "fencing_guard_raise_2(") + token + ")";
+        return "CALL " + (isPostgres ? "fencing_guard_raise_all(" : "fencing_guard_raise_2(") + token + ")";
     }
 
     String clean() {
-        return isPostgres ? "CALL fencing_guard3_clean('30 days')" : "CALL fencing_guard_clean_3(30 * 86400)";
+        return isPostgres ? "CALL fencing_guard_delete_old('30 days')" : "CALL fencing_guard_clean_3(30 * 86400)";
     }
 
     String limitLockWaits(int seconds) {

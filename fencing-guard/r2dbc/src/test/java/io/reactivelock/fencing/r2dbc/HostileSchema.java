@@ -27,7 +27,7 @@ public final class HostileSchema {
             "fencing_guard_advance_prepared_v1(varchar, bigint, varchar, integer, boolean)",
             "fencing_guard_lock_prepared_v1(varchar, bigint, varchar, integer, integer)",
             "fencing_guard_check_v1(varchar, bigint, varchar, integer, integer)",
-            "fencing_guard_enforce_3(text, text, integer)",
+            "fencing_guard_enforce(text, text, integer)",
             "fencing_guard_check_once_v1(varchar, bigint, varchar, varchar, integer, integer)",
             "fencing_guard_once_v1(varchar, varchar, bigint, integer)",
             "fencing_guard_operation_name(varchar)",
@@ -36,8 +36,8 @@ public final class HostileSchema {
             "fencing_guard_check_all_v1(varchar[], bigint[], varchar[], integer, integer)",
             "fencing_guard_holds(varchar)",
             "fencing_guard_explain_refusal_v1(varchar, bigint, varchar)",
-            "fencing_guard_enforce_3(regclass, varchar, integer)",
-            "fencing_guard_lift_2(text, integer)");
+            "fencing_guard_enforce(regclass, varchar, integer)",
+            "fencing_guard_lift(text, integer)");
 
     private static final List<String> BUILT_IN_OVERLOADS = List.of(
             "current_setting(text)",

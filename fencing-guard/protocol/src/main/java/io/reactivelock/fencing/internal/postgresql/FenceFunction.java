@@ -15,7 +15,7 @@ enum FenceFunction {
     CHECK_ONCE("text", "int8", "text", "text", "int4", "int4"),
     CONFIRM("text", "int8", "text"),
     END_STUCK("text", "int8"),
-    ENFORCE_3(Routine.SHARED, "regclass", "text", "int4"),
+    ENFORCE(Routine.SHARED, "regclass", "text", "int4"),
     ENTER(Routine.PROCEDURE, "text", "int8", "text"),
     ENTER_PREPARED("text", "int8", "text"),
     ENTER_SESSION(Routine.FUNCTION_V2, "text", "int8", "text", "int4"),
@@ -23,7 +23,7 @@ enum FenceFunction {
 
     FORGET(Routine.SHARED, "interval", "int4"),
     LEAVE_SESSION("text"),
-    LIFT_2(Routine.SHARED, "regclass", "int4"),
+    LIFT(Routine.SHARED, "regclass", "int4"),
     LOCK(Routine.PROCEDURE, "text", "int8", "text", "int4", "int4"),
     LOCK_PREPARED("text", "int8", "text", "int4", "int4"),
     ONCE("text", "text", "int8", "int4"),

@@ -91,10 +91,10 @@ final class FenceSql {
     static final String STILL_OPEN = "LOCK TABLE ONLY fencing_guard IN ACCESS SHARE MODE";
 
     /** Parameters: table, expression, lock timeout in milliseconds. */
-    static final String ENFORCE = FenceFunction.ENFORCE_3.call();
+    static final String ENFORCE = FenceFunction.ENFORCE.call();
 
     /** Parameters: table, lock timeout in milliseconds. */
-    static final String LIFT = FenceFunction.LIFT_2.call();
+    static final String LIFT = FenceFunction.LIFT.call();
 
     /**
      * The keep-alive statement. Its result is one row with a boolean that tells whether an open transaction has passed

@@ -172,7 +172,7 @@ class MixedWorkloadTest {
         long before = number(token);
         assertThat(before).isPositive();
         watchSessionsUntil("cleanup deletes the leader's fence", () -> {
-            execute("CALL fencing_guard3_clean('10 seconds')");
+            execute("CALL fencing_guard_delete_old('10 seconds')");
             return number(token) != before;
         });
     }
