@@ -33,7 +33,7 @@ enum FenceFunction {
     REMEMBER("text", "text", "text"),
     SHARE(Routine.FUNCTION_V2, "text", "int8", "bool"),
     STILL_PASSED(Routine.PROCEDURE),
-    TRY_ADVANCE("text", "int8", "text");
+    TRY_ADVANCE(Routine.FUNCTION_V2, "text", "int8", "text");
 
     /** The script explains which routines have a version in their names. */
     private enum Routine {
