@@ -21,39 +21,6 @@ CREATE TABLE IF NOT EXISTS guard_schema.fencing_guard_operation (
     PRIMARY KEY (resource, operation)
 );
 
--- Locks both tables if the schema predates the trigger fencing_guard_shorten, because that upgrade alters both. No lock
--- order is safe: writeOnce locks the fence first, and a check inside Once locks it last. The wait for the second table
--- therefore times out before a blocked writer runs its deadlock check, and the next attempt swaps the order.
-DO $guard$
-DECLARE
-    v_tables  regclass[] := ARRAY['guard_schema.fencing_guard', 'guard_schema.fencing_guard_operation'];
-    v_timeout text := current_setting('lock_timeout');
-    v_end     timestamptz := clock_timestamp() + v_timeout::interval;
-    v_yield   timestamptz;
-    v_millis  integer;
-BEGIN
-    IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = v_tables[2] AND tgname = 'fencing_guard_shorten') THEN
-        RETURN;
-    END IF;
-    LOOP
-        BEGIN
-            v_yield := clock_timestamp() + least(current_setting('deadlock_timeout')::interval, v_timeout::interval) / 2;
-            EXECUTE format('LOCK TABLE %s', v_tables[1]);
-            v_millis := extract(epoch FROM v_yield - clock_timestamp()) * 1000;
-            PERFORM set_config('lock_timeout', greatest(v_millis, 1)::text, true);
-            EXECUTE format('LOCK TABLE %s %s', v_tables[2], CASE WHEN v_millis < 1 THEN 'NOWAIT' END);
-            PERFORM set_config('lock_timeout', v_timeout, true);
-            RETURN;
-        EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
-            IF clock_timestamp() >= v_end THEN
-                RAISE;
-            END IF;
-            v_tables := ARRAY[v_tables[2], v_tables[1]];
-        END;
-    END LOOP;
-END
-$guard$;
-
 -- Gives the trigger functions of older schemas their current names. Triggers follow a rename, so this needs no table
 -- lock, and the tables that an earlier release has enforced accept entries.
 DO $guard$
