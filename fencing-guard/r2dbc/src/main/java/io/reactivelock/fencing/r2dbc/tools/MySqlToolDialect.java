@@ -10,9 +10,8 @@ import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /**
- * The MySQL and MariaDB specifics of {@link RowLock}, {@link TransactionLock} and {@link VersionedWrite}. It limits
- * lock waits with a temporary session setting, and locks names through the rows of a {@link SlotTableLock}.
- * Thread-safe.
+ * The MySQL and MariaDB specifics of {@link RowLock} and {@link TransactionLock}. It limits lock waits with a temporary
+ * session setting, and locks names through the rows of a {@link SlotTableLock}. Thread-safe.
  */
 record MySqlToolDialect(FencedLeases<Connection> leases) implements ToolDialect {
     private static final Pattern LOCKING =
@@ -48,10 +47,5 @@ record MySqlToolDialect(FencedLeases<Connection> leases) implements ToolDialect 
     @Override
     public Mono<Void> createLockTable() {
         return SlotTableLock.createSchema(leases.runner());
-    }
-
-    @Override
-    public boolean hidesConflicts() {
-        return true;
     }
 }

@@ -8,7 +8,7 @@ import java.util.Collection;
 import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
-/** The PostgreSQL specifics of {@link RowLock}, {@link TransactionLock} and {@link VersionedWrite}. Thread-safe. */
+/** The PostgreSQL specifics of {@link RowLock} and {@link TransactionLock}. Thread-safe. */
 record PostgresToolDialect(FencedLeases<Connection> leases) implements ToolDialect {
     private static final Pattern LOCKING =
             Pattern.compile("\\bFOR\\s+(NO\\s+KEY\\s+UPDATE|UPDATE|KEY\\s+SHARE|SHARE)\\b", Pattern.CASE_INSENSITIVE);
@@ -56,11 +56,6 @@ record PostgresToolDialect(FencedLeases<Connection> leases) implements ToolDiale
     @Override
     public Mono<Void> createLockTable() {
         return Mono.empty();
-    }
-
-    @Override
-    public boolean hidesConflicts() {
-        return false;
     }
 
     private long lockTimeoutMillis() {

@@ -12,8 +12,8 @@ import java.util.function.BiFunction;
 import reactor.core.publisher.Mono;
 
 /**
- * The database-specific parts of {@link RowLock}, {@link TransactionLock} and {@link VersionedWrite}. Lock names are
- * validated at once, and SQL is sent on subscription. Implementations are thread-safe.
+ * The database-specific parts of {@link RowLock} and {@link TransactionLock}. Lock names are validated at once, and SQL
+ * is sent on subscription. Implementations are thread-safe.
  */
 interface ToolDialect {
     static ToolDialect of(ConnectionFactory pool, FencingGuardOptions options) {
@@ -38,11 +38,6 @@ interface ToolDialect {
 
     /** Creates the table that a {@link NameLock} needs, if the database needs one. */
     Mono<Void> createLockTable();
-
-    /**
-     * Returns whether a transaction's snapshot can hide a concurrent update without causing a serialization failure.
-     */
-    boolean hidesConflicts();
 
     /**
      * The lock on the names of one {@link TransactionLock} call.

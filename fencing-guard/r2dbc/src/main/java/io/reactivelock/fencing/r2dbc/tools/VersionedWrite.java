@@ -5,6 +5,9 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
+import io.reactivelock.fencing.internal.dialects.Dialects;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.function.BiFunction;
@@ -26,11 +29,11 @@ import reactor.core.publisher.Mono;
  */
 @CheckReturnValue
 public final class VersionedWrite {
-    private final ToolDialect dialect;
+    private final FencedLeases<Connection> leases;
     private final FullJitter backoff;
 
-    private VersionedWrite(ToolDialect dialect, FullJitter backoff) {
-        this.dialect = dialect;
+    private VersionedWrite(FencedLeases<Connection> leases, FullJitter backoff) {
+        this.leases = leases;
         this.backoff = backoff;
     }
 
@@ -53,7 +56,8 @@ public final class VersionedWrite {
      */
     public static VersionedWrite create(ConnectionFactory pool, FencingGuardOptions options) {
         return new VersionedWrite(
-                ToolDialect.of(pool, options), new FullJitter(10, Duration.ofMillis(10), Duration.ofSeconds(1)));
+                Dialects.leases(R2dbcPool.runner(pool, options)),
+                new FullJitter(10, Duration.ofMillis(10), Duration.ofSeconds(1)));
     }
 
     /**
@@ -71,7 +75,7 @@ public final class VersionedWrite {
             throw new IllegalArgumentException("attempts must be 1 or more and 0 < shortest <= longest, but were "
                     + attempts + ", " + Texts.duration(shortest) + " and " + Texts.duration(longest));
         }
-        return new VersionedWrite(dialect, new FullJitter(attempts, shortest, longest));
+        return new VersionedWrite(leases, new FullJitter(attempts, shortest, longest));
     }
 
     /**
@@ -94,8 +98,7 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return dialect.leases()
-                .<T>inTransaction("versioned write", connection -> attempt(connection, false, read, change, write))
+        return leases.<T>inTransaction("versioned write", connection -> write(connection, read, change, write))
                 .retryWhen(backoff.retry());
     }
 
@@ -104,8 +107,8 @@ public final class VersionedWrite {
      * conflict, the caller must restart the transaction, because its earlier reads may be stale too. Completes empty if
      * the row does not exist, and neither commits nor rolls back.
      *
-     * <p>MySQL's REPEATABLE READ loses no update either. There {@link VersionConflictException#found()} is the version
-     * in the transaction's snapshot, unless {@code read} locks the row.
+     * <p>MySQL's REPEATABLE READ loses no update either. There the conflict reports the version in the transaction's
+     * snapshot, unless {@code read} locks the row.
      *
      * @param connection a connection with an open transaction at READ COMMITTED
      * @param read emits the row with its version, or completes empty
@@ -120,25 +123,11 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return attempt(connection, dialect.hidesConflicts(), read, change, write);
-    }
-
-    /**
-     * Reads, changes and writes the row once.
-     *
-     * @param mayReadSnapshot whether a second read may still show the old version after a concurrent update
-     */
-    private static <T> Mono<T> attempt(
-            Connection connection,
-            boolean mayReadSnapshot,
-            Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
-            UnaryOperator<T> change,
-            BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
         // Each read calls the function again, because r2dbc-mariadb 1.4 clears an executed statement's parameters.
         Mono<Versioned<T>> row = Mono.defer(() -> GuardTransaction.<Connection, Versioned<T>>start(connection, read)
                 .singleOrEmpty());
         return row.flatMap(found -> writeIfUnchanged(connection, found, change, write)
-                .switchIfEmpty(Mono.defer(() -> conflict(found.version(), mayReadSnapshot, row))));
+                .switchIfEmpty(Mono.defer(() -> conflict(found.version(), row))));
     }
 
     /** Computes, writes and emits the new value, or completes empty if the write reports no affected row. */
@@ -158,11 +147,9 @@ public final class VersionedWrite {
     }
 
     /** Reads the row again, and fails with a conflict that reports the version of that read. */
-    private static <T> Mono<T> conflict(long expected, boolean mayReadSnapshot, Mono<Versioned<T>> row) {
+    private static <T> Mono<T> conflict(long expected, Mono<Versioned<T>> row) {
         return row.map(Versioned::version)
-                .map(now -> mayReadSnapshot && now == expected
-                        ? VersionConflictException.inSnapshot(expected)
-                        : new VersionConflictException(expected, now))
+                .map(now -> new VersionConflictException(expected, now))
                 .defaultIfEmpty(new VersionConflictException(expected, null))
                 .flatMap(Mono::error);
     }

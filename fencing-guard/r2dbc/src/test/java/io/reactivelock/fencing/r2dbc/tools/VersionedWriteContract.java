@@ -46,10 +46,7 @@ abstract class VersionedWriteContract extends ToolScenarios {
                                 amount -> amount + attempts.incrementAndGet(),
                                 (connection, changed) -> elsewhere(overtake).then(write(connection, changed))))
                 .expectErrorSatisfies(e -> assertThat(e)
-                        .isInstanceOfSatisfying(VersionConflictException.class, conflict -> {
-                            assertThat(conflict.expected()).isEqualTo(5);
-                            assertThat(conflict.found()).hasValue(7);
-                        })
+                        .isInstanceOf(VersionConflictException.class)
                         .hasMessage("version 5 was read, but the row has version 7; read it again"))
                 .verify(PATIENCE);
         assertThat(attempts).hasValue(3);
@@ -74,9 +71,8 @@ abstract class VersionedWriteContract extends ToolScenarios {
                                 amount -> amount + 1,
                                 (connection, changed) -> elsewhere(delete).then(write(connection, changed))))
                 .expectErrorSatisfies(e -> assertThat(e)
-                        .isInstanceOfSatisfying(
-                                VersionConflictException.class,
-                                conflict -> assertThat(conflict.found()).isEmpty()))
+                        .isInstanceOf(VersionConflictException.class)
+                        .hasMessageContaining("the row has been deleted"))
                 .verify(PATIENCE);
     }
 
