@@ -6,7 +6,6 @@ import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.fencing.internal.mysql.MySqlWaits;
 import io.reactivelock.sql.internal.MySqlFailure;
 import java.util.Collection;
-import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /**
@@ -14,14 +13,6 @@ import reactor.core.publisher.Mono;
  * session setting, and locks names through the rows of a {@link SlotTableLock}. Thread-safe.
  */
 record MySqlToolDialect(FencedLeases<Connection> leases) implements ToolDialect {
-    private static final Pattern LOCKING =
-            Pattern.compile("\\b(FOR\\s+(UPDATE|SHARE)|LOCK\\s+IN\\s+SHARE\\s+MODE)\\b", Pattern.CASE_INSENSITIVE);
-
-    @Override
-    public boolean isLocking(String sql) {
-        return LOCKING.matcher(sql).find();
-    }
-
     @Override
     public <T> Mono<T> lockRows(Connection connection, String description, Mono<T> select) {
         return Mono.defer(() -> MySqlWaits.sequential(

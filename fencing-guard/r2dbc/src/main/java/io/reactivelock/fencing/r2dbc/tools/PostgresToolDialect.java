@@ -5,14 +5,10 @@ import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.fencing.internal.session.Sql;
 import java.util.Collection;
-import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /** The PostgreSQL specifics of {@link RowLock} and {@link TransactionLock}. Thread-safe. */
 record PostgresToolDialect(FencedLeases<Connection> leases) implements ToolDialect {
-    private static final Pattern LOCKING =
-            Pattern.compile("\\bFOR\\s+(NO\\s+KEY\\s+UPDATE|UPDATE|KEY\\s+SHARE|SHARE)\\b", Pattern.CASE_INSENSITIVE);
-
     /** Saves {@code lock_timeout} in a custom setting, and overrides it within the transaction. */
     private static final String SET_TIMEOUT = """
             SELECT pg_catalog.set_config('fencing_guard.lock_timeout', pg_catalog.current_setting('lock_timeout'), true);
@@ -20,11 +16,6 @@ record PostgresToolDialect(FencedLeases<Connection> leases) implements ToolDiale
 
     private static final String RESTORE_TIMEOUT =
             "SELECT pg_catalog.set_config('lock_timeout', pg_catalog.current_setting('fencing_guard.lock_timeout'), true)";
-
-    @Override
-    public boolean isLocking(String sql) {
-        return LOCKING.matcher(sql).find();
-    }
 
     @Override
     public <T> Mono<T> lockRows(Connection connection, String description, Mono<T> select) {

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -31,6 +32,11 @@ import reactor.core.publisher.Mono;
 @CheckReturnValue
 public final class RowLock {
     private static final String DESCRIPTION = "lock of rows";
+
+    /** Finds a locking clause of any database, even in a comment or a literal. A server rejects another's clause. */
+    private static final Pattern LOCKING = Pattern.compile(
+            "\\b(FOR\\s+(NO\\s+KEY\\s+UPDATE|UPDATE|KEY\\s+SHARE|SHARE)|LOCK\\s+IN\\s+SHARE\\s+MODE)\\b",
+            Pattern.CASE_INSENSITIVE);
 
     private final ToolDialect dialect;
 
@@ -121,8 +127,8 @@ public final class RowLock {
         return dialect.lockRows(connection, DESCRIPTION, Mono.defer(rows::cache));
     }
 
-    private void requireLocking(String sql) {
-        if (!dialect.isLocking(sql)) {
+    private static void requireLocking(String sql) {
+        if (!LOCKING.matcher(sql).find()) {
             throw new IllegalArgumentException(
                     "sql must be a SELECT with FOR UPDATE or another locking clause, but was: "
                             + FencingGuardException.excerpt(sql));

@@ -24,9 +24,6 @@ interface ToolDialect {
     /** Returns the source of transactions that check the fenced leases around them. */
     FencedLeases<Connection> leases();
 
-    /** Returns whether the SQL contains the keywords of a locking clause, even in a comment or string literal. */
-    boolean isLocking(String sql);
-
     /**
      * Runs the user's SELECT under the lock timeout, and restores the previous timeout. The connection must have an
      * open transaction.
