@@ -21,10 +21,10 @@ import reactor.core.publisher.Mono;
  * A lock on a name for the length of a transaction. Use it when no row exists to lock. It needs no lease time or
  * fencing token, because only the end of the transaction or session releases it.
  *
- * <p>PostgreSQL locks a number, the {@link #key}, with {@code pg_advisory_xact_lock}. Other users of advisory locks in
- * the database share the keys. MySQL and MariaDB lock one of 65,536 rows, the {@link #slot}, in a table that
- * {@link #createSchema} creates. Names with the same number block each other, which never weakens exclusion. Several
- * names are locked in a fixed order.
+ * <p>PostgreSQL locks the first eight bytes of the name's SHA-256 with {@code pg_advisory_xact_lock}. Other users of
+ * advisory locks in the database share these keys. On MySQL and MariaDB, the first two bytes select one of 65,536 rows
+ * in a table that {@link #createSchema} creates. These numbers stay the same in every version. Names with the same
+ * number block each other, which never weakens exclusion. Several names are locked in a fixed order.
  *
  * <p>Each subscription is a separate call. The server ends the wait for each name after
  * {@link FencingGuardOptions#lockTimeout()}. This overrides the session's timeout, which is restored afterwards. MySQL
@@ -150,29 +150,6 @@ public final class TransactionLock {
      */
     public Mono<Boolean> tryLock(Connection connection, String... names) {
         return dialect.nameLock(List.of(names)).acquire().apply(connection, Mode.TRY_IN_CALLERS);
-    }
-
-    /**
-     * Returns the advisory lock key of a name, as used in {@code pg_locks} and by other programs. It is the first eight
-     * bytes of the SHA-256 of the UTF-8 name, big-endian, and stays the same in every version. Among a million names,
-     * the chance that two share a key is 1 in 37 million.
-     *
-     * @param name a lock name
-     * @return the number
-     */
-    public static long key(String name) {
-        return AdvisoryLockSql.key(name);
-    }
-
-    /**
-     * Returns the row of {@code fencing_guard_slot} that MySQL and MariaDB lock for a name. It is the first two bytes
-     * of the {@link #key}, and stays the same in every version. Two names share a slot with a chance of 1 in 65,536.
-     *
-     * @param name a lock name
-     * @return a number from 0 to 65,535
-     */
-    public static int slot(String name) {
-        return (int) SlotTableLock.slot(name);
     }
 
     /**

@@ -83,7 +83,7 @@ abstract class MySqlTransactionLockContract extends TransactionLockContract {
         locks.lock(begin("REPEATABLE READ"), names).block(PATIENCE);
 
         long locked =
-                List.of(names).stream().map(TransactionLock::slot).distinct().count();
+                List.of(names).stream().map(SlotTableLock::slot).distinct().count();
         assertThat(database.number(
                         "SELECT COUNT(*) FROM (SELECT slot FROM fencing_guard_slot FOR UPDATE SKIP LOCKED) AS free"))
                 .isEqualTo(65_537 - locked);
@@ -201,7 +201,7 @@ abstract class MySqlTransactionLockContract extends TransactionLockContract {
     @Test
     @DisplayName("T2: a table without its rows is an error, never a held or a free lock")
     void reportsAnIncompleteTable() {
-        database.execute("DELETE FROM fencing_guard_slot WHERE slot IN (65536, " + TransactionLock.slot(name) + ")");
+        database.execute("DELETE FROM fencing_guard_slot WHERE slot IN (65536, " + SlotTableLock.slot(name) + ")");
         List<Mono<?>> calls = List.of(
                 locks.withLock(name, it -> Mono.just(1)),
                 locks.tryWithLock(List.of(name), it -> Mono.just(1)),

@@ -20,7 +20,7 @@ class SessionLocksTest extends ToolScenarios {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    private final long key = TransactionLock.key(name);
+    private final long key = AdvisoryLockSql.key(name);
     private final ConnectionPool one = Database.pool(database.factory(), 1);
     private final Connection other = begin();
 

@@ -90,7 +90,7 @@ class TransactionLockTest extends TransactionLockContract {
 
     @Test
     void theKeyOfANameIsTheDocumentedHash() { // T1
-        assertThat(TransactionLock.key("order:\u20ac"))
+        assertThat(AdvisoryLockSql.key("order:\u20ac"))
                 .isEqualTo(
                         database.number("SELECT ('x' || left(encode(sha256(convert_to('order:\u20ac', 'UTF8')), 'hex'),"
                                 + " 16))::bit(64)::bigint"));
