@@ -9,9 +9,9 @@ import io.reactivelock.fencing.internal.session.FenceErrors;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.tokens.KnownTokens;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -48,29 +48,16 @@ public final class PostgresErrors {
     private static final String TRY_AGAIN = "; try again";
     private static final String CHECK_DATA = "; check the data before you repeat a write";
 
-    private final SqlState states;
+    private final Function<Throwable, @Nullable String> states;
 
     /**
      * Creates a translator for the errors of one driver.
      *
-     * @param states reads the driver's exceptions
+     * @param states returns the SQLSTATE of an error: {@link FenceErrors#LOST} if the connection or the reply was lost,
+     *     and null if the error comes from neither the database nor the network
      */
-    public PostgresErrors(SqlState states) {
-        this.states = Objects.requireNonNull(states, "states");
-    }
-
-    /** A function that extracts the SQLSTATE from a driver's errors. */
-    @FunctionalInterface
-    public interface SqlState {
-        /**
-         * Returns the SQLSTATE of an error.
-         *
-         * @param error any error
-         * @return the SQLSTATE; {@link FenceErrors#LOST} if the connection or the reply was lost; null if the error comes from
-         *     neither the database nor the network
-         */
-        @Nullable
-        String of(Throwable error);
+    public PostgresErrors(Function<Throwable, @Nullable String> states) {
+        this.states = states;
     }
 
     /**
@@ -96,7 +83,7 @@ public final class PostgresErrors {
      */
     public Throwable own(String what, Stage stage, Throwable error) {
         Throwable translated = ofUser(what, stage, error);
-        return translated == error && states.of(error) != null
+        return translated == error && states.apply(error) != null
                 ? failed(what, Kind.PERMANENT, String.valueOf(error.getMessage()), error)
                 : translated;
     }
@@ -110,7 +97,7 @@ public final class PostgresErrors {
      * @return the guard's exception for a lock timeout, otherwise the error itself
      */
     public Throwable ofFence(String what, Throwable error) {
-        return LOCK_TIMEOUT.equals(states.of(error))
+        return LOCK_TIMEOUT.equals(states.apply(error))
                 ? failed(
                         what,
                         Kind.TRANSIENT,
@@ -129,7 +116,7 @@ public final class PostgresErrors {
      *     error itself
      */
     public Throwable ofOperation(String what, Throwable error) {
-        return LOCK_TIMEOUT.equals(states.of(error)) ? FencingGuardException.stillRunning(what, error) : error;
+        return LOCK_TIMEOUT.equals(states.apply(error)) ? FencingGuardException.stillRunning(what, error) : error;
     }
 
     /**
@@ -142,7 +129,7 @@ public final class PostgresErrors {
      * @return the guard's exception, or the error itself
      */
     public Throwable ofUser(String what, Stage stage, Throwable error) {
-        String state = states.of(error);
+        String state = states.apply(error);
         FencingException translated = state == null ? null : translate(what, stage, state, error);
         return translated == null ? error : translated;
     }
@@ -155,7 +142,7 @@ public final class PostgresErrors {
      * @return whether the connection must be closed instead of being returned to a pool
      */
     public boolean isLost(Throwable error) {
-        String state = states.of(error);
+        String state = states.apply(error);
         return state != null && isLost(state);
     }
 
@@ -168,7 +155,7 @@ public final class PostgresErrors {
      */
     public boolean isReadOnly(Throwable error) {
         Throwable cause = error.getCause();
-        return "25006".equals(states.of(error)) || (cause != null && "25006".equals(states.of(cause)));
+        return "25006".equals(states.apply(error)) || (cause != null && "25006".equals(states.apply(cause)));
     }
 
     /**
@@ -179,7 +166,7 @@ public final class PostgresErrors {
      */
     public boolean isLockTimeout(Throwable translated) {
         Throwable cause = translated.getCause();
-        return cause != null && LOCK_TIMEOUT.equals(states.of(cause));
+        return cause != null && LOCK_TIMEOUT.equals(states.apply(cause));
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.reactivelock.fencing.internal.session;
 
 import java.util.List;
-import java.util.Objects;
 
 /**
  * The statement and parameters of one guard operation. A parameter is a {@link String}, a {@link Long}, an
@@ -12,18 +11,4 @@ import java.util.Objects;
  * @param first the zero-based index of the first of these parameters; the user's own parameters come before it
  * @param parameters the parameters, in order
  */
-public record FenceCall(String what, String sql, int first, List<Object> parameters) {
-    /**
-     * Rejects null components.
-     *
-     * @param what the description of the operation, for error messages
-     * @param sql one statement with parameters {@code $1}, {@code $2} and so on; the schema script has no parameters
-     * @param first the zero-based index of the first of these parameters; the user's own parameters come before it
-     * @param parameters the parameters, in order
-     */
-    public FenceCall {
-        Objects.requireNonNull(what, "what");
-        Objects.requireNonNull(sql, "sql");
-        parameters = List.copyOf(parameters);
-    }
-}
+public record FenceCall(String what, String sql, int first, List<Object> parameters) {}
