@@ -10,6 +10,7 @@ import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.databases.GuardSchema;
 import io.reactivelock.spring.internal.databases.SchemaInstaller;
 import io.reactivelock.spring.internal.databases.SqlSchema;
+import io.reactivelock.spring.internal.pools.SchemaCalls;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -68,11 +69,7 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
 
     abstract boolean isInMemory();
 
-    abstract Mono<Void> verifySchema();
-
-    abstract Mono<Void> createSchema();
-
-    abstract Mono<Void> enforce(String table, String resource);
+    abstract SchemaCalls schema();
 
     /** Returns whether {@link #whyUnavailable} has yet to connect, which it does not do on an event loop. */
     boolean needsDetection() {
@@ -94,7 +91,7 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
 
     /** Like {@link #whenSetUp}, but installs no schema for an application that has not used fencing. */
     final Mono<FencingGuard> ifUsed() {
-        Mono<Boolean> hasSchema = Mono.defer(this::verifySchema)
+        Mono<Boolean> hasSchema = Mono.defer(() -> schema().verify())
                 .thenReturn(true)
                 .onErrorReturn(FailureReason.SCHEMA_ABSENT::isOf, false)
                 .onErrorReturn(SqlSchema::failsEveryWrite, true);
@@ -193,19 +190,21 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
         isUsed = true;
         boolean isOptional = areLocksInMemory && !isRequired;
         // Enforcing a table replaces its broken triggers. Any others fail the check at the end of startup.
-        Mono<Void> schema = createsSchema || isOptional
-                ? verifySchema()
+        Mono<Void> installed = createsSchema || isOptional
+                ? schema().verify()
                         .onErrorComplete(FailureReason.ENFORCED_TRIGGERS_BROKEN::isOf)
                         .onErrorResume(
                                 e -> createsSchema && SqlSchema.GUARD.isMissing(e),
-                                e -> installer().install(createSchema()))
+                                e -> installer().install(schema().create()))
                 : Mono.empty();
-        return schema.thenReturn(false)
+        return installed
+                .thenReturn(false)
                 .onErrorReturn(e -> isOptional && (FailureReason.SCHEMA_ABSENT.isOf(e) || cannotCreate(e)), true)
                 .doOnNext(isMissing -> lacksSchema = isMissing)
                 .thenMany(Flux.fromIterable(properties.enforce().entrySet()))
                 .filter(table -> mayEnforce)
-                .concatMap(table -> properties.enforcing(table.getKey(), enforce(table.getKey(), table.getValue())))
+                .concatMap(table -> properties.enforcing(
+                        table.getKey(), schema().enforce().apply(table.getKey(), table.getValue())))
                 .then();
     }
 
@@ -246,7 +245,7 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
             setUp.invalidate();
         }
         StartUp.await(afterMigration(SqlSchema.requireForGuard(
-                setUp.run().then(Mono.defer(() -> lacksSchema ? Mono.empty() : verifySchema())))));
+                setUp.run().then(Mono.defer(() -> lacksSchema ? Mono.empty() : schema().verify())))));
     }
 
     @Override

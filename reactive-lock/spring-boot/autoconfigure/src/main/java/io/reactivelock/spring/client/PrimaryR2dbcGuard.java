@@ -9,9 +9,9 @@ import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.databases.Guards;
 import io.reactivelock.spring.internal.pools.InMemoryDatabases;
+import io.reactivelock.spring.internal.pools.SchemaCalls;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.InitializingBean;
@@ -119,26 +119,10 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
         return InMemoryDatabases.isBehind(guards.pool());
     }
 
-    @Override
-    Mono<Void> verifySchema() {
-        return call(R2dbcFencingGuard::verifySchema);
-    }
-
-    @Override
-    Mono<Void> createSchema() {
-        return call(R2dbcFencingGuard::createSchema);
-    }
-
-    @Override
-    Mono<Void> enforce(String table, String resource) {
-        return call(guard -> guard.enforce(table, resource));
-    }
-
     /** The first guard of a JVM blocks while it reads its SQL. */
-    private Mono<Void> call(Function<R2dbcFencingGuard, Mono<Void>> call) {
-        return Mono.fromSupplier(unobserved)
-                .subscribeOn(Schedulers.boundedElastic())
-                .flatMap(call);
+    @Override
+    SchemaCalls schema() {
+        return SchemaCalls.ofR2dbc(Mono.fromSupplier(unobserved).subscribeOn(Schedulers.boundedElastic()));
     }
 
     /**
