@@ -8,6 +8,7 @@ import io.etcd.jetcd.api.RequestOp;
 import io.etcd.jetcd.api.TxnRequest;
 import io.etcd.jetcd.api.TxnResponse;
 import io.reactivelock.Holder;
+import io.reactivelock.shared.internal.RecentSet;
 import io.reactivelock.spi.Renewal;
 import java.time.Duration;
 import java.util.HashMap;
@@ -25,7 +26,7 @@ final class LockEntries {
     private final KeyWatches watches;
 
     /** Holders that have released successfully, so that a repeated release gets the same result. */
-    private final RecentHolders released = new RecentHolders();
+    private final RecentSet<Holder> released = new RecentSet<>(10_000);
 
     LockEntries(EtcdMembers members, EtcdKeys keys, LeasePool leases, KeyWatches watches) {
         this.members = members;

@@ -4,6 +4,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.shared.internal.Futures;
+import io.reactivelock.shared.internal.RecentSet;
 import io.reactivelock.zookeeper.Requests.Created;
 import java.time.Duration;
 import java.util.List;

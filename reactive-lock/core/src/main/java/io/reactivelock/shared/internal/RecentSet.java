@@ -1,20 +1,20 @@
-package io.reactivelock.zookeeper;
+package io.reactivelock.shared.internal;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A thread-safe set that keeps only its newest elements. */
-final class RecentSet<T> {
+public final class RecentSet<T> {
     private final int limit;
     private final Set<T> oldestFirst = new LinkedHashSet<>();
 
-    RecentSet(int limit) {
+    public RecentSet(int limit) {
         this.limit = limit;
     }
 
     /** Adds an element, and returns the element that had to make room, or null. */
-    synchronized @Nullable T add(T element) {
+    public synchronized @Nullable T add(T element) {
         oldestFirst.add(element);
         if (oldestFirst.size() <= limit) {
             return null;
@@ -24,7 +24,11 @@ final class RecentSet<T> {
         return oldest;
     }
 
-    synchronized boolean contains(T element) {
+    public synchronized void remove(T element) {
+        oldestFirst.remove(element);
+    }
+
+    public synchronized boolean contains(T element) {
         return oldestFirst.contains(element);
     }
 }
