@@ -2,7 +2,9 @@ package io.reactivelock.etcd;
 
 import io.etcd.jetcd.api.KeyValue;
 import io.reactivelock.Holder;
+import io.reactivelock.shared.internal.SignalSubscribers;
 import io.reactivelock.spi.LossSignals;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import reactor.core.publisher.Flux;
 
@@ -11,7 +13,7 @@ final class EtcdLosses implements LossSignals {
     private final EtcdKeys keys;
     private final LeasePool leases;
     private final KeyWatches watches;
-    private final SignalHub<Holder> signals = new SignalHub<>();
+    private final SignalSubscribers<Holder> signals = new SignalSubscribers<>();
     private final AtomicBoolean watching = new AtomicBoolean();
 
     EtcdLosses(EtcdKeys keys, LeasePool leases, KeyWatches watches) {
@@ -26,14 +28,14 @@ final class EtcdLosses implements LossSignals {
             if (watching.compareAndSet(false, true)) {
                 watches.watch(keys.users(), keys.usersEnd(), leases.firstUsedAt(), this::ended);
             }
-            return signals.flux();
+            return signals.flux(List.of());
         });
     }
 
     private void ended(KeyValue user) {
         Holder holder = Holder.parse(user.getValue().toStringUtf8());
         if (leases.ended(user.getLease(), holder)) {
-            signals.tell(holder);
+            signals.emit(holder);
         }
     }
 }

@@ -1,10 +1,12 @@
 package io.reactivelock.etcd;
 
 import io.reactivelock.Holder;
+import io.reactivelock.shared.internal.SignalSubscribers;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import reactor.core.Disposable;
@@ -27,7 +29,7 @@ final class EtcdQueue {
     private final LockEntries entries;
     private final LeasePool leases;
     private final EtcdGrants grants;
-    private final SignalHub<WaitSignal> signals = new SignalHub<>();
+    private final SignalSubscribers<WaitSignal> signals = new SignalSubscribers<>();
     private final Map<Holder, Waiter> waiters = new ConcurrentHashMap<>();
 
     /**
@@ -103,7 +105,7 @@ final class EtcdQueue {
     /** Handles the deletion of the waiter's predecessor. */
     private void moveUp(String name, Holder holder) {
         if (waiters.containsKey(holder)) {
-            entries.read(name).subscribe(state -> look(state, holder), e -> signals.tell(new WaitSignal.Turn(holder)));
+            entries.read(name).subscribe(state -> look(state, holder), e -> signals.emit(new WaitSignal.Turn(holder)));
         }
     }
 
@@ -111,7 +113,7 @@ final class EtcdQueue {
         if (state.placeOf(holder) > 0) {
             awaitTurn(state, holder);
         } else if (forget(holder) && state.isHeldBy(holder)) {
-            signals.tell(new WaitSignal.Turn(holder));
+            signals.emit(new WaitSignal.Turn(holder));
         }
     }
 
@@ -131,6 +133,6 @@ final class EtcdQueue {
     }
 
     Flux<WaitSignal> signals() {
-        return signals.flux().mergeWith(Mono.just(new WaitSignal.Recheck()));
+        return signals.flux(List.of(new WaitSignal.Recheck()));
     }
 }

@@ -1,6 +1,7 @@
 package io.reactivelock.zookeeper;
 
 import io.reactivelock.Holder;
+import io.reactivelock.shared.internal.SignalSubscribers;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.zookeeper.ZooKeeperLockBackend.Connector;
 import java.io.IOException;

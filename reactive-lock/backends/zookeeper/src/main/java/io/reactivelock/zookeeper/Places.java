@@ -2,6 +2,7 @@ package io.reactivelock.zookeeper;
 
 import io.reactivelock.Holder;
 import io.reactivelock.shared.internal.RecentSet;
+import io.reactivelock.shared.internal.SignalSubscribers;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Renewal;

@@ -3,6 +3,7 @@ package io.reactivelock.zookeeper;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.shared.internal.Checks;
+import io.reactivelock.shared.internal.SignalSubscribers;
 import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;

@@ -1,4 +1,4 @@
-package io.reactivelock.zookeeper;
+package io.reactivelock.shared.internal;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -7,12 +7,12 @@ import reactor.core.publisher.FluxSink;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The subscribers to one kind of signal, across all sessions. Signals are emitted on the parallel scheduler, so that a
- * subscriber cannot block the single thread that delivers ZooKeeper's replies.
+ * The subscribers to one kind of a backend's signals. Signals are emitted on the parallel scheduler, so that a
+ * subscriber cannot block the thread that delivers the driver's replies.
  *
  * @param <T> the type of the signals
  */
-final class SignalSubscribers<T> {
+public final class SignalSubscribers<T> {
     private final List<FluxSink<T>> sinks = new CopyOnWriteArrayList<>();
 
     /**
@@ -20,7 +20,7 @@ final class SignalSubscribers<T> {
      *
      * @param first the signals that each subscriber gets as soon as it is registered
      */
-    Flux<T> flux(List<T> first) {
+    public Flux<T> flux(List<T> first) {
         return Flux.<T>create(sink -> {
                     sink.onDispose(() -> sinks.remove(sink));
                     sinks.add(sink);
@@ -29,7 +29,7 @@ final class SignalSubscribers<T> {
                 .publishOn(Schedulers.parallel());
     }
 
-    void emit(T signal) {
+    public void emit(T signal) {
         sinks.forEach(sink -> sink.next(signal));
     }
 }
