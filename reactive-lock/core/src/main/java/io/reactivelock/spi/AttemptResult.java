@@ -48,8 +48,7 @@ public sealed interface AttemptResult {
      * @param remaining the maximum remaining time of the current lease without a renewal, or null if unknown
      * @param checkAfter the delay after which the waiter should try again if no signal arrives. A waiter that stays
      *     silent for several such delays loses its place
-     * @param serverTime the server's time at this attempt, from any fixed origin, on the same clock as in
-     *     {@link WaitSignal.HandOff}; null if the backend only notifies waiters and never hands off
+     * @param serverTime the server's time at this attempt, from any fixed origin, or null if unknown
      */
     record Queued(
             @Nullable Duration remaining,
@@ -61,8 +60,7 @@ public sealed interface AttemptResult {
          * @param remaining the maximum remaining time of the current lease without a renewal, or null if unknown
          * @param checkAfter the delay after which the waiter should try again if no signal arrives. A waiter that stays
          *     silent for several such delays loses its place
-         * @param serverTime the server's time at this attempt, from any fixed origin, on the same clock as in
-         *     {@link WaitSignal.HandOff}; null if the backend only notifies waiters and never hands off
+         * @param serverTime the server's time at this attempt, from any fixed origin, or null if unknown
          */
         public Queued {
             Objects.requireNonNull(checkAfter, "checkAfter");

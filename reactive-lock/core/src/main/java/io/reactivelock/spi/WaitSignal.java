@@ -1,7 +1,6 @@
 package io.reactivelock.spi;
 
 import io.reactivelock.Holder;
-import java.time.Duration;
 import java.util.Objects;
 
 /**
@@ -14,25 +13,8 @@ public sealed interface WaitSignal {
      * client confirms the grant with an attempt, which extends it to the lease time.
      *
      * @param holder the new holder, which has left the queue
-     * @param grant the grant. Its lease time is the claim time: how long the server keeps the lock without a renewal,
-     *     counted from {@code serverTime}
-     * @param serverTime the server's time at the grant, as in {@link AttemptResult.Queued}
      */
-    record HandOff(Holder holder, AttemptResult.Granted grant, Duration serverTime) implements WaitSignal {
-        /**
-         * Creates the signal. No argument may be null.
-         *
-         * @param holder the new holder, which has left the queue
-         * @param grant the grant. Its lease time is the claim time: how long the server keeps the lock without a
-         *     renewal, counted from {@code serverTime}
-         * @param serverTime the server's time at the grant, as in {@link AttemptResult.Queued}
-         */
-        public HandOff {
-            Objects.requireNonNull(holder, "holder");
-            Objects.requireNonNull(grant, "grant");
-            Objects.requireNonNull(serverTime, "serverTime");
-        }
-    }
+    record HandOff(Holder holder) implements WaitSignal {}
 
     /**
      * A signal that it is a waiter's turn, without a grant. It is meant for backends that can only notify.

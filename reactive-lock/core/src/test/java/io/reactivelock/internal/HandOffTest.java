@@ -9,6 +9,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
+import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,15 +20,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Grants that the backend pushes to a waiter, for a claim time of one second. */
+/** Grants that the backend pushes to a waiter. */
 class HandOffTest {
     private static final LockRequest REQUEST = LockRequest.of("a")
             .leaseTime(ofSeconds(10))
             .waitTime(ofSeconds(60))
             .renewalInterval(ofSeconds(3))
             .driftMargin(ofMillis(100));
-
-    private static final Duration CLAIM = ofSeconds(1);
 
     /** The server's clock when the client's clock reads zero. */
     private static final Duration SERVER = ofSeconds(1_000_000);
@@ -58,7 +57,7 @@ class HandOffTest {
     void theWinnerStartsAfterAnAttemptHasExtendedItsClaim(int late) {
         queued(REQUEST);
         paused.ahead(ofMillis(late)); // the signal waited in the kernel, or the process was paused
-        backend.handOff(0, 7, CLAIM, SERVER);
+        backend.handOff(0);
 
         assertThat(leases).isEmpty();
         assertThat(backend.commands.get(1).holder())
@@ -74,7 +73,7 @@ class HandOffTest {
     @Test // F3
     void theWinnerSurvivesAStallOfHalfItsLeaseTime() {
         queued(REQUEST);
-        backend.handOff(0, 7, CLAIM, SERVER);
+        backend.handOff(0);
         backend.granted(1, 7);
 
         time.advanceTimeBy(ofSeconds(5)); // no renewal gets a reply
@@ -85,13 +84,13 @@ class HandOffTest {
     @Test // F9
     void aWaiterThatHasMissedItsClaimWaitsAgain() {
         queued(REQUEST);
-        backend.handOff(0, 7, CLAIM, SERVER);
+        backend.handOff(0);
         backend.queued(1, SERVER.plusSeconds(2));
 
         assertThat(leases).isEmpty();
         assertThat(backend.log).containsExactly("enqueue");
 
-        backend.handOff(0, 9, CLAIM, SERVER.plusSeconds(3));
+        backend.handOff(0);
         backend.granted(2, 9);
 
         assertThat(lease().token().value()).isEqualTo(9);
@@ -103,7 +102,7 @@ class HandOffTest {
         backend.queued(0, SERVER);
         time.advanceTimeBy(ofMillis(1_100)); // the waiter retries after about a second
         assertThat(backend.attempts).hasSize(2);
-        backend.handOff(0, 7, CLAIM, SERVER.plusSeconds(1));
+        backend.handOff(0);
         assertThat(leases).isEmpty();
         backend.queued(1, SERVER.plusSeconds(1)); // answered before the grant
         assertThat(backend.attempts).hasSize(3);
@@ -114,7 +113,7 @@ class HandOffTest {
     @Test
     void confirmsAHandOffForALeaseWithoutRenewal() {
         queued(REQUEST.withoutRenewal());
-        backend.handOff(0, 7, CLAIM, SERVER);
+        backend.handOff(0);
         assertThat(leases).isEmpty();
         backend.granted(1, 7);
         assertThat(lease().remaining()).isEqualTo(ofMillis(9_900));
@@ -123,7 +122,7 @@ class HandOffTest {
     @Test // A3, F5
     void leavingReleasesAHandOffThatCrossedTheCancel() {
         queued(REQUEST).dispose();
-        backend.handOff(0, 7, CLAIM, SERVER);
+        backend.handOff(0);
         assertThat(leases).isEmpty();
         assertThat(backend.log).containsExactly("leave");
     }
@@ -131,10 +130,7 @@ class HandOffTest {
     @Test // A6
     void ignoresAHandOffToAnotherHolder() {
         queued(REQUEST);
-        backend.signals
-                .tryEmitNext(new io.reactivelock.spi.WaitSignal.HandOff(
-                        new Holder(1, 2), new io.reactivelock.spi.AttemptResult.Granted(7, 1, false, CLAIM), SERVER))
-                .orThrow();
+        backend.signals.tryEmitNext(new WaitSignal.HandOff(new Holder(1, 2))).orThrow();
         assertThat(leases).isEmpty();
         assertThat(backend.log).isEmpty();
     }

@@ -180,11 +180,9 @@ class ScriptedBackend implements LockBackend {
             return Mono.fromRunnable(() -> log.add("leave"));
         }
 
-        void handOff(int attempt, long token, Duration claimTime, Duration serverTime) {
+        void handOff(int attempt) {
             Holder holder = commands.get(attempt).holder();
-            AttemptResult.Granted grant = new AttemptResult.Granted(token, 1, false, claimTime);
-            signals.tryEmitNext(new WaitSignal.HandOff(holder, grant, serverTime))
-                    .orThrow();
+            signals.tryEmitNext(new WaitSignal.HandOff(holder)).orThrow();
         }
 
         @Override

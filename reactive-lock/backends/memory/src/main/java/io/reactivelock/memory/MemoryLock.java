@@ -288,8 +288,8 @@ final class MemoryLock {
             if (alive) {
                 Duration claim = Duration.ofNanos(
                         Math.min(CLAIM_NANOS, first.command.leaseTime().toNanos()));
-                AttemptResult.Granted grant = take(first.command, claim, now, first.client);
-                signal.accept(new WaitSignal.HandOff(first.command.holder(), grant, Duration.ofNanos(now)));
+                take(first.command, claim, now, first.client);
+                signal.accept(new WaitSignal.HandOff(first.command.holder()));
             }
         }
     }

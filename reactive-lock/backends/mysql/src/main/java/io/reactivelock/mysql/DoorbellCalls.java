@@ -6,7 +6,6 @@ import static io.reactivelock.sql.internal.BackendCall.NO_LOCK;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Readable;
 import io.reactivelock.Holder;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.SqlValues;
@@ -115,20 +114,12 @@ final class DoorbellCalls {
         String kind = SqlValues.value(row, 1, String.class);
         Holder holder = MySqlValues.holder(row, 2);
         WaitSignal wait = switch (kind) {
-            case "hand-off" -> new WaitSignal.HandOff(holder, grant(row), SqlValues.micros(number(row, 3)));
+            case "hand-off" -> new WaitSignal.HandOff(holder);
             case "turn" -> new WaitSignal.Turn(holder);
             case "contended" -> new WaitSignal.Contended(holder);
             default -> null;
         };
         return new Signal(number(row, 0), wait, kind.equals("loss") ? holder : null, number(row, 8) == 1);
-    }
-
-    private static AttemptResult.Granted grant(Readable row) {
-        return new AttemptResult.Granted(
-                number(row, 4),
-                Math.toIntExact(number(row, 5)),
-                number(row, 6) == 1,
-                Duration.ofMillis(number(row, 7)));
     }
 
     /**

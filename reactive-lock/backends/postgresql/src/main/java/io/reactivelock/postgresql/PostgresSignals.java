@@ -2,10 +2,8 @@ package io.reactivelock.postgresql;
 
 import io.r2dbc.spi.Connection;
 import io.reactivelock.Holder;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendCall;
-import io.reactivelock.sql.internal.SqlValues;
 import io.reactivelock.sql.internal.drivers.PostgresDrivers;
 import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.time.Duration;
@@ -146,15 +144,10 @@ final class PostgresSignals {
 
     private static WaitSignal read(String[] words) {
         Holder holder = LockCalls.holder(UUID.fromString(words[0]));
-        return words.length == 1
-                ? new WaitSignal.Contended(holder)
-                : new WaitSignal.HandOff(
-                        holder,
-                        new AttemptResult.Granted(
-                                Long.parseLong(words[1]),
-                                Integer.parseInt(words[2]),
-                                words[3].equals("1"),
-                                Duration.ofMillis(Long.parseLong(words[4]))),
-                        SqlValues.micros(Long.parseLong(words[5])));
+        if (words.length == 1) {
+            return new WaitSignal.Contended(holder);
+        }
+        // A grant without a server time only tells the waiter to queue again.
+        return words[5].equals("0") ? new WaitSignal.Turn(holder) : new WaitSignal.HandOff(holder);
     }
 }

@@ -116,11 +116,9 @@ class PostgresWaitQueueTest {
         StepVerifier.create(slow.signals())
                 .expectNext(new WaitSignal.Recheck())
                 .then(() -> fixture.release("a", owner))
-                .expectNextMatches(signal -> signal instanceof WaitSignal.HandOff handOff
-                        && handOff.holder().equals(late))
+                .expectNext(new WaitSignal.HandOff(late))
                 .then(() -> waitUntil("the claim time has ended", () -> fixture.enqueue("a", next) instanceof Granted))
-                .expectNextMatches(signal -> signal instanceof WaitSignal.HandOff handOff
-                        && handOff.holder().equals(other))
+                .expectNext(new WaitSignal.Turn(other))
                 .thenCancel()
                 .verify(PATIENCE);
         assertThat(get(slow.enqueue(command("a", other), CHECK))).isInstanceOf(Queued.class);

@@ -10,7 +10,6 @@ import io.reactivelock.Holder;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -131,14 +130,7 @@ final class RedisSignals {
         if (words.length == 5) {
             return new WaitSignal.Turn(Holder.parse(words[0]));
         }
-        return new WaitSignal.HandOff(
-                Holder.parse(words[0]),
-                new AttemptResult.Granted(
-                        Long.parseLong(words[1]),
-                        Integer.parseInt(words[2]),
-                        words[3].equals("1"),
-                        Duration.ofMillis(Long.parseLong(words[4]))),
-                ScriptFormat.ofMicros(Long.parseLong(words[5])));
+        return new WaitSignal.HandOff(Holder.parse(words[0]));
     }
 
     private final class Subscription extends RedisPubSubAdapter<String, String> {

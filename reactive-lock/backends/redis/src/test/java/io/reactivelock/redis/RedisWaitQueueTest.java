@@ -121,17 +121,13 @@ class RedisWaitQueueTest {
         Holder waiter = holder();
         Holder stranger = holder();
         long ownersToken = token(fixture.enqueue("a", owner));
-        Queued queued = (Queued) fixture.enqueue("a", waiter);
+        assertThat(fixture.enqueue("a", waiter)).isInstanceOf(Queued.class);
 
         HandOff handOff = handOff(() -> fixture.release("a", owner));
 
         assertThat(handOff.holder()).isEqualTo(waiter);
-        assertThat(handOff.grant().leaseTime()).isEqualTo(CLAIM);
-        assertThat(handOff.grant().contended()).isFalse();
-        assertThat(handOff.grant().token()).isGreaterThan(ownersToken);
-        assertThat(handOff.serverTime()).isGreaterThan(queued.serverTime());
-        assertThat(fixture.serverTime())
-                .isBetween(handOff.serverTime(), handOff.serverTime().plus(PATIENCE));
+        long handed = fixture.stored("a").token();
+        assertThat(handed).isGreaterThan(ownersToken);
         assertThat(fixture.leaseLeft("a")).isBetween(0L, CLAIM.toMillis());
         Busy busy = (Busy) fixture.tryAcquire("a", stranger);
         assertThat(busy.remaining()).isLessThanOrEqualTo(CLAIM);
@@ -139,8 +135,7 @@ class RedisWaitQueueTest {
         assertThat(get(fixture.backend.renew(List.of(renewal("a", waiter))).collectList()))
                 .containsExactly(new RenewalResult.Renewed(waiter, LEASE));
         assertThat(fixture.leaseLeft("a")).isGreaterThan(CLAIM.toMillis());
-        assertThat(((Granted) fixture.enqueue("a", waiter)).token())
-                .isEqualTo(handOff.grant().token());
+        assertThat(fixture.enqueue("a", waiter)).isEqualTo(new Granted(handed, 1, false, LEASE));
         assertThat(fixture.release("a", owner)).isTrue();
         assertThat(fixture.release("a", waiter)).isTrue();
         assertThat(fixture.isHeld("a")).isFalse();
@@ -179,7 +174,7 @@ class RedisWaitQueueTest {
 
         HandOff handOff = handOff(() -> fixture.release("a", owner));
 
-        assertThat(handOff.grant().leaseTime()).isEqualTo(Duration.ofMillis(300));
+        assertThat(handOff.holder()).isEqualTo(waiter);
         assertThat(fixture.leaseLeft("a")).isLessThanOrEqualTo(300);
     }
 
@@ -230,11 +225,10 @@ class RedisWaitQueueTest {
 
         HandOff handOff = handOff(() -> fixture.release("a", owner));
 
-        assertThat(handOff.grant()).isEqualTo(new Granted(floor + 1, 16, true, CLAIM));
-        assertThat(((Granted) fixture.enqueue("a", waiter)).token())
-                .isEqualTo(handOff.grant().token());
-        assertThat(handOff(() -> fixture.release("a", waiter)).grant())
-                .isEqualTo(new Granted(floor + 17, 1, false, CLAIM));
+        assertThat(handOff.holder()).isEqualTo(waiter);
+        assertThat(token(fixture.enqueue("a", waiter))).isEqualTo(floor + 1);
+        assertThat(handOff(() -> fixture.release("a", waiter)).holder()).isEqualTo(next);
+        assertThat(fixture.enqueue("a", next)).isEqualTo(new Granted(floor + 17, 1, false, LEASE));
     }
 
     @Test

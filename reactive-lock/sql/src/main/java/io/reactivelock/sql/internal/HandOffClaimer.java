@@ -48,13 +48,9 @@ public final class HandOffClaimer {
                 .onErrorComplete();
     }
 
-    /**
-     * Records a hand-off, and ignores other signals. Call it for each notification before the lock client sees it. A
-     * hand-off without a server time is ignored, because it only tells the waiter to queue again.
-     */
+    /** Records a hand-off, and ignores other signals. Call it for each notification before the lock client sees it. */
     public void onSignal(WaitSignal signal) {
-        if (signal instanceof WaitSignal.HandOff handOff
-                && !handOff.serverTime().isZero()) {
+        if (signal instanceof WaitSignal.HandOff handOff) {
             recordHandOff(handOff.holder()).tryEmitEmpty();
         }
     }
