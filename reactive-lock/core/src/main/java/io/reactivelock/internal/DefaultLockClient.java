@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -40,8 +39,8 @@ public final class DefaultLockClient implements LockClient {
     private final LeaseTimes leaseTimes;
     private final ScopedWork scopedWork;
     private final Reentries reentries = new Reentries();
-    private final Sinks.Empty<Void> closing = Sinks.empty();
-    private final Sinks.Empty<Void> closed = Sinks.empty();
+    private final EndSignal<Void> closing = new EndSignal<>();
+    private final EndSignal<Void> closed = new EndSignal<>();
 
     public DefaultLockClient(LockBackend backend, LockClientOptions options) {
         this(backend, options, new HolderSource(), DefaultLockClient::random);
@@ -134,7 +133,7 @@ public final class DefaultLockClient implements LockClient {
     @Override
     public Mono<Void> connect() {
         Mono<Void> connected = lockSession.connect().onErrorStop().onErrorMap(e -> BackendErrors.of(NO_LOCK, e));
-        Mono<Void> untilClosed = closed.asMono().then(Mono.error(() -> new LockClientDisposedException(NO_LOCK)));
+        Mono<Void> untilClosed = closed.then(Mono.error(() -> new LockClientDisposedException(NO_LOCK)));
         return Mono.firstWithSignal(connected, untilClosed);
     }
 
@@ -158,20 +157,20 @@ public final class DefaultLockClient implements LockClient {
             if (runtime.startClosing()) {
                 shutDown();
             }
-            return ForeignCode.guardSubscribers(closed.asMono(), "A subscriber of close() threw an exception");
+            return closed;
         });
     }
 
     @Override
     public Mono<Void> whenClosing() {
-        return ForeignCode.guardSubscribers(closing.asMono(), "A subscriber of whenClosing() threw an exception");
+        return closing;
     }
 
     private void shutDown() {
         List<BackendSession> sessions =
                 permitSession == null ? List.of(lockSession) : List.of(lockSession, permitSession);
         sessions.forEach(session -> session.locks.refreshAll());
-        closing.tryEmitEmpty();
+        closing.complete();
         Runnable unsubscribe = () -> sessions.forEach(session -> session.signals.close());
         afterUncancellableWork()
                 .then(stage(
@@ -189,7 +188,7 @@ public final class DefaultLockClient implements LockClient {
         Mono<Void> ended = runtime.uncancellableWork.whenIdle();
         Mono<Void> inBackground = Mono.defer(() -> {
             LOG.warn("Work that cannot be cancelled keeps its locks; the client finishes closing after that work");
-            runtime.signalThreads.run(closed::tryEmitEmpty);
+            runtime.signalThreads.run(closed::complete);
             return ended;
         });
         return runtime.uncancellableWork.count() == 0
@@ -207,6 +206,6 @@ public final class DefaultLockClient implements LockClient {
 
     private void stop() {
         runtime.stop();
-        closed.tryEmitEmpty();
+        closed.complete();
     }
 }

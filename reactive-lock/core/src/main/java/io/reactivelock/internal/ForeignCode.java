@@ -3,14 +3,12 @@ package io.reactivelock.internal;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
-import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
 import reactor.util.Logger;
 import reactor.util.Loggers;
-import reactor.util.context.Context;
 
 /**
  * The boundary around code that is not the engine's: subscribers, the user's work, drivers, schedulers and observers.
@@ -73,42 +71,5 @@ final class ForeignCode {
                 ForeignCode.subscribe(call, actual);
             }
         };
-    }
-
-    /** Wraps a shared signal, so that a subscriber that throws does not keep it from the others. */
-    static <T> Mono<T> guardSubscribers(Mono<T> signal, String message) {
-        return new Mono<T>() {
-            @Override
-            public void subscribe(CoreSubscriber<? super T> actual) {
-                signal.subscribe(new GuardedSubscriber<>(actual, message));
-            }
-        };
-    }
-
-    private record GuardedSubscriber<T>(CoreSubscriber<? super T> actual, String message) implements CoreSubscriber<T> {
-        @Override
-        public void onSubscribe(Subscription subscription) {
-            actual.onSubscribe(subscription);
-        }
-
-        @Override
-        public void onNext(T value) {
-            run(message, () -> actual.onNext(value));
-        }
-
-        @Override
-        public void onError(Throwable error) {
-            run(message, () -> actual.onError(error));
-        }
-
-        @Override
-        public void onComplete() {
-            run(message, actual::onComplete);
-        }
-
-        @Override
-        public Context currentContext() {
-            return actual.currentContext();
-        }
     }
 }

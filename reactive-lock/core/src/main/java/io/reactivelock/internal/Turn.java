@@ -38,7 +38,7 @@ final class Turn extends TimerEntry implements Subscription {
     final TurnScheduler scheduler;
     final TurnWrites writes = new TurnWrites(this);
     final TurnStream stream = new TurnStream();
-    final LossSignal lost = new LossSignal();
+    final EndSignal<LeaseLoss> lost = new EndSignal<>();
 
     /** The thread that subscribed. */
     final Thread thread = Thread.currentThread();

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.test.StepVerifier;
 
-class LossSignalTest {
+class EndSignalTest {
     private static final LeaseLoss LOSS =
             new LeaseLoss("a", new FencingToken(1, new Holder(1, 1)), LeaseLoss.Reason.EXPIRED, Duration.ZERO, null);
 
-    private final LossSignal signal = new LossSignal();
+    private final EndSignal<LeaseLoss> signal = new EndSignal<>();
 
     @Test
     @DisplayName("each subscriber gets the loss when it requests, whether it subscribed before or after")

@@ -1,33 +1,32 @@
 package io.reactivelock.internal;
 
-import io.reactivelock.LeaseLoss;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
 
 /**
- * The signal behind {@code Lease.lost()}: the loss, or an empty completion after a release. Subscribing and cancelling
- * take constant time, because every request of a service may subscribe to its leader's lease. Reactor's sinks copy an
- * array for each.
+ * The signal behind {@code Lease.lost()}, {@code close()} and {@code whenClosing()}: one value, or an empty completion.
+ * A subscriber that throws does not keep it from the others. Subscribing and cancelling take constant time, because
+ * every request of a service may subscribe to its leader's lease. Reactor's sinks copy an array for each.
  */
-final class LossSignal extends Mono<LeaseLoss> {
+final class EndSignal<T> extends Mono<T> {
     // Guarded by this. The list is created for the first subscriber.
     private @Nullable LinkedDeque<Listener> listeners;
     private boolean ended;
-    private @Nullable LeaseLoss loss;
+    private @Nullable T outcome;
 
     @Override
-    public void subscribe(CoreSubscriber<? super LeaseLoss> actual) {
+    public void subscribe(CoreSubscriber<? super T> actual) {
         Listener listener = new Listener(actual);
         actual.onSubscribe(listener);
         if (!add(listener)) {
-            listener.end(loss());
+            listener.end(outcome());
         }
     }
 
-    private synchronized @Nullable LeaseLoss loss() {
-        return loss;
+    private synchronized @Nullable T outcome() {
+        return outcome;
     }
 
     private synchronized boolean add(Listener listener) {
@@ -50,21 +49,19 @@ final class LossSignal extends Mono<LeaseLoss> {
         }
     }
 
-    /** Signals a release. */
     void complete() {
         end(null);
     }
 
-    /** Signals a loss. */
-    void emit(LeaseLoss value) {
+    void emit(T value) {
         end(value);
     }
 
-    private void end(@Nullable LeaseLoss value) {
+    private void end(@Nullable T value) {
         LinkedDeque<Listener> all;
         synchronized (this) {
             ended = true;
-            loss = value;
+            outcome = value;
             all = listeners;
             listeners = null;
         }
@@ -73,18 +70,18 @@ final class LossSignal extends Mono<LeaseLoss> {
         }
     }
 
-    /** Keeps a loss until its subscriber has requested it. */
-    private final class Listener extends Operators.MonoSubscriber<LeaseLoss, LeaseLoss> {
-        private static final String THREW = "A subscriber of Lease.lost() threw an exception";
+    /** Keeps a value until its subscriber has requested it. */
+    private final class Listener extends Operators.MonoSubscriber<T, T> {
+        private static final String THREW = "A subscriber of lost(), close() or whenClosing() threw an exception";
 
         /** Guarded by the signal. */
         private LinkedDeque.@Nullable Node<Listener> node;
 
-        Listener(CoreSubscriber<? super LeaseLoss> actual) {
+        Listener(CoreSubscriber<? super T> actual) {
             super(actual);
         }
 
-        void end(@Nullable LeaseLoss result) {
+        void end(@Nullable T result) {
             if (!isCancelled()) {
                 ForeignCode.run(THREW, result == null ? actual::onComplete : () -> complete(result));
             }
@@ -98,7 +95,7 @@ final class LossSignal extends Mono<LeaseLoss> {
         @Override
         public void cancel() {
             super.cancel();
-            LossSignal.this.remove(this);
+            EndSignal.this.remove(this);
         }
     }
 }
