@@ -34,14 +34,19 @@ public final class WeakIdentityMap<V> {
     }
 
     public void put(Object key, V value) {
-        for (Reference<?> gone = collected.poll(); gone instanceof Key old; gone = collected.poll()) {
-            values.remove(old);
-        }
+        forgetCollected();
         values.put(new Key(key, collected), value);
     }
 
     public @Nullable V get(Object key) {
+        forgetCollected();
         return values.get(new Key(key, null));
+    }
+
+    private void forgetCollected() {
+        for (Reference<?> gone = collected.poll(); gone instanceof Key old; gone = collected.poll()) {
+            values.remove(old);
+        }
     }
 
     public void remove(Object key) {

@@ -1,149 +1,67 @@
 package io.reactivelock.shared.internal.tokens;
 
 import io.reactivelock.FencingToken;
-import io.reactivelock.Holder;
 import io.reactivelock.Permits;
 import io.reactivelock.shared.internal.Shares;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * All that this process knows about a token. A guard's call often has nothing but the token, which is a record and
  * cannot refer to its lease, so one weak table leads from tokens to their state. Thread-safe; a look-up takes no lock.
- * (A19, E23)
+ * (E23)
  *
- * <pre>
- * the entry of  is found by                                        has                  ends with
- * ------------  -------------------------------------------------  -------------------  ---------------------------
- * a lease       each equal token, as after a trip through JSON     a TokenState         the lease's token object
- * a turn        its own Holder object, also in forAnyResource()    the turn             that Holder object
- * </pre>
- *
- * <p>The writes under a fenced lease would go unchecked without its state, so that must not end with a copy of its token.
+ * <p>Each equal token finds the state, as after a trip through JSON. The state ends with the lease's own token object,
+ * and not with a copy, because the writes under a fenced lease would go unchecked without it.
  */
 public final class KnownTokens {
-    private static final Map<Key, Entry> TABLE = new ConcurrentHashMap<>();
-    private static final ReferenceQueue<Object> COLLECTED = new ReferenceQueue<>();
-
-    /** The number of entries of turns. A process without re-entries skips the look-up. */
-    private static final AtomicInteger TURNS = new AtomicInteger();
-
+    private static final Map<FencingToken, Entry> TABLE = new ConcurrentHashMap<>();
+    private static final ReferenceQueue<FencingToken> COLLECTED = new ReferenceQueue<>();
     private static final Permits READER = new Permits(1, Shares.TOTAL);
 
     private static volatile boolean notesGrants;
 
     private KnownTokens() {}
 
-    /** Compares tokens by value, and holders by identity. */
-    private abstract static class Key {
-        private final int hash;
+    /** Stays in the table until the token object to which it refers is collected. */
+    private static final class Entry extends WeakReference<FencingToken> {
+        /** A copy, so that the table does not keep the token object reachable. */
+        final FencingToken key;
 
-        Key(Object subject) {
-            hash = subject instanceof Holder ? System.identityHashCode(subject) : subject.hashCode();
-        }
+        final TokenState state;
 
-        abstract @Nullable Object subject();
-
-        @Override
-        public final boolean equals(@Nullable Object other) {
-            return this == other || (other instanceof Key key && matches(subject(), key.subject()));
-        }
-
-        private static boolean matches(@Nullable Object one, @Nullable Object other) {
-            return one instanceof FencingToken token ? token.equals(other) : one != null && one == other;
-        }
-
-        @Override
-        public final int hashCode() {
-            return hash;
-        }
-    }
-
-    private static final class Search extends Key {
-        private final Object subject;
-
-        Search(Object subject) {
-            super(subject);
-            this.subject = subject;
-        }
-
-        @Override
-        Object subject() {
-            return subject;
-        }
-    }
-
-    /** Its monitor guards the changes of its anchor. */
-    private static final class Entry extends Key {
-        final @Nullable TurnState turn;
-        final TokenState state = new TokenState();
-
-        /** Whether the subject is known to last as long as the lease. */
+        /** Whether the token object is known to last as long as the lease. */
         final boolean isGranted;
 
-        volatile Anchor anchor;
-
-        Entry(Object subject, @Nullable TurnState turn, boolean isGranted) {
-            super(subject);
-            this.turn = turn;
+        Entry(FencingToken token, TokenState state, boolean isGranted) {
+            super(token, COLLECTED);
+            this.key = new FencingToken(token.value(), token.holder(), token.lock());
+            this.state = state;
             this.isGranted = isGranted;
-            this.anchor = new Anchor(subject, this);
-        }
-
-        @Override
-        @Nullable
-        Object subject() {
-            Object subject = anchor.get();
-            return subject != null ? subject : anchor.get(); // the entry may have moved meanwhile
-        }
-
-        /** Returns false if the former subject was collected, because another entry may have replaced this one. */
-        synchronized boolean moveTo(FencingToken own) {
-            Object former = anchor.get();
-            try {
-                if (former != null && !anchor.refersTo(own)) {
-                    anchor = new Anchor(own, this);
-                }
-                return former != null;
-            } finally {
-                Reference.reachabilityFence(former);
-            }
         }
     }
 
-    private static final class Anchor extends WeakReference<Object> {
-        final Entry entry;
-
-        Anchor(Object subject, Entry entry) {
-            super(subject, COLLECTED);
-            this.entry = entry;
-        }
-    }
-
-    private static @Nullable Entry lookUp(Object subject) {
+    private static @Nullable Entry lookUp(FencingToken token) {
         forgetCollected();
-        return TABLE.get(new Search(subject));
+        Entry entry = TABLE.get(token);
+        return entry == null || entry.refersTo(null) ? null : entry;
     }
 
-    /** Returns the argument, or the earlier entry of the same subject. */
-    private static Entry insert(Entry entry) {
+    /** Returns a new entry, or the earlier entry of an equal token unless that is about to leave the table. */
+    private static Entry insert(FencingToken token, boolean isGranted) {
         forgetCollected();
-        return Objects.requireNonNullElse(TABLE.putIfAbsent(entry, entry), entry);
+        Entry entry = new Entry(token, new TokenState(), isGranted);
+        return TABLE.merge(entry.key, entry, (earlier, fresh) -> earlier.refersTo(null) ? fresh : earlier);
     }
 
     private static void forgetCollected() {
-        for (Reference<?> gone = COLLECTED.poll(); gone instanceof Anchor anchor; gone = COLLECTED.poll()) {
-            Entry entry = anchor.entry;
-            if (entry.subject() == null && TABLE.remove(entry) != null && entry.turn != null) {
-                TURNS.decrementAndGet();
-            }
+        for (Reference<?> gone = COLLECTED.poll(); gone instanceof Entry entry; gone = COLLECTED.poll()) {
+            TABLE.remove(entry.key, entry);
         }
     }
 
@@ -155,13 +73,13 @@ public final class KnownTokens {
     /** Notes the token object of a new lease. */
     public static void noteGrant(FencingToken token) {
         if (notesGrants) {
-            insert(new Entry(token, null, true));
+            insert(token, true);
         }
     }
 
     /** Notes the token object of a new lease that others can hold at the same time. */
     public static void noteSharedGrant(FencingToken token, Permits permits) {
-        TokenState state = insert(new Entry(token, null, true)).state;
+        TokenState state = insert(token, true).state;
         state.isShared = true;
         state.isReadLock = permits.equals(READER);
     }
@@ -171,9 +89,11 @@ public final class KnownTokens {
      * user's own client, nor those that are older than the first SQL guard.
      */
     public static void keepWith(FencingToken ofLease) {
-        Entry entry = entryOf(ofLease);
-        while (!entry.isGranted && !entry.moveTo(outermost(ofLease))) {
-            entry = entryOf(ofLease);
+        FencingToken own = outermost(ofLease);
+        for (Entry entry = entryOf(own); !entry.isGranted && !entry.refersTo(own); entry = entryOf(own)) {
+            if (TABLE.replace(entry.key, entry, new Entry(own, entry.state, false))) {
+                return;
+            }
         }
     }
 
@@ -197,12 +117,8 @@ public final class KnownTokens {
     /** Returns the tokens whose advance a crash can have lost. It reads the whole table, so only an error may ask. */
     public static Stream<FencingToken> unflushed() {
         return TABLE.values().stream()
-                .filter(entry -> entry.state.hasAdvance(Advance::isUnflushed))
-                .<FencingToken>mapMulti((entry, tokens) -> {
-                    if (entry.subject() instanceof FencingToken token) {
-                        tokens.accept(token);
-                    }
-                });
+                .filter(entry -> !entry.refersTo(null) && entry.state.hasAdvance(Advance::isUnflushed))
+                .map(entry -> entry.key);
     }
 
     /** Returns the state of a token, and creates it if there is none. */
@@ -224,22 +140,12 @@ public final class KnownTokens {
 
     private static Entry entryOf(FencingToken token) {
         Entry known = lookUp(token);
-        return known != null ? known : insert(new Entry(outermost(token), null, false));
+        return known != null ? known : insert(outermost(token), false);
     }
 
     /** The token object of a re-entry ends before its outer lease. */
     private static FencingToken outermost(FencingToken token) {
-        TurnState turn = turnOf(token.holder());
+        TurnState turn = KnownTurns.of(token);
         return turn != null && turn.token().equals(token) ? turn.token() : token;
-    }
-
-    static void addTurn(Holder own, TurnState turn) {
-        TURNS.incrementAndGet();
-        insert(new Entry(own, turn, true));
-    }
-
-    static @Nullable TurnState turnOf(Holder holder) {
-        Entry entry = TURNS.get() == 0 ? null : lookUp(holder);
-        return entry == null ? null : entry.turn;
     }
 }

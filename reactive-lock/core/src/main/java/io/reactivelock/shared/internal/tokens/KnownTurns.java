@@ -3,6 +3,7 @@ package io.reactivelock.shared.internal.tokens;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
+import io.reactivelock.shared.internal.WeakIdentityMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -14,10 +15,11 @@ import reactor.util.context.ContextView;
 /**
  * Finds the nested lock call, or <i>turn</i>, to which a write belongs, so that a guard can make later turns wait for
  * that write, or reject it if it is late. A late write often has nothing but its token, so each turn has an equal token
- * with a {@link Holder} object of its own, which also survives {@code forAnyResource()}. {@link KnownTokens} leads
- * from that object to the turn. Thread-safe.
+ * with a {@link Holder} object of its own, which also survives {@code forAnyResource()}. A weak map leads from that
+ * object to the turn. Thread-safe.
  */
 public final class KnownTurns {
+    private static final WeakIdentityMap<TurnState> BY_HOLDER = new WeakIdentityMap<>();
     private static final AtomicLong COMMITS = new AtomicLong();
     private static final Object BRANCH = new Object();
 
@@ -30,7 +32,7 @@ public final class KnownTurns {
     public static FencingToken newToken(TurnState turn) {
         FencingToken outer = turn.token();
         Holder own = new Holder(outer.holder().high(), outer.holder().low());
-        KnownTokens.addTurn(own, turn);
+        BY_HOLDER.put(own, turn);
         return new FencingToken(outer.value(), own, outer.lock());
     }
 
@@ -39,7 +41,7 @@ public final class KnownTurns {
      * an outermost lease, and for a copy with another holder object, such as a deserialized one.
      */
     public static @Nullable TurnState of(FencingToken token) {
-        return KnownTokens.turnOf(token.holder());
+        return BY_HOLDER.isEmpty() ? null : BY_HOLDER.get(token.holder()); // most processes have no nested calls
     }
 
     /** Returns whether a token belongs to a nested call, which shares the lease of an outer call. */
