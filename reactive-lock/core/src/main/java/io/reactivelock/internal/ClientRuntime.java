@@ -2,6 +2,7 @@ package io.reactivelock.internal;
 
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.shared.internal.tokens.TokenFloors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -18,10 +19,12 @@ final class ClientRuntime {
     final BackOff backOff;
     final HolderSource holders;
     final TokenFloors floors;
-    final WaiterLimit waiterLimit;
     final Observation observation;
     final TimeoutWarnings timeouts;
     final PendingWork pendingWork = new PendingWork();
+
+    /** The room for further waiters, so that an overload causes errors instead of filling the memory. (F7) */
+    final Semaphore waiterPlaces;
 
     /** The held leases that outlast the closing of the client. (C13) */
     final PendingWork uncancellableWork = new PendingWork();
@@ -43,7 +46,7 @@ final class ClientRuntime {
         timers = new TimerQueue(clock, scheduler.createWorker());
         signalThreads = new SignalThreads(ownThreads == null ? scheduler::schedule : ownThreads, clock);
         backOff = new BackOff(options.minBackOff(), options.maxBackOff(), random);
-        waiterLimit = new WaiterLimit(options.maxWaiters());
+        waiterPlaces = new Semaphore(options.maxWaiters());
         observation = new Observation(options.observer());
         timeouts = new TimeoutWarnings(clock::nanos);
     }

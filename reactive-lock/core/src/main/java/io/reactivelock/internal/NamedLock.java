@@ -64,7 +64,7 @@ final class NamedLock extends TimerEntry {
         this.terms = terms;
         this.singleTry = singleTry;
         runtime = session.runtime;
-        waiters = new Waiters(runtime.waiterLimit);
+        waiters = new Waiters(runtime);
     }
 
     // Steps and decisions

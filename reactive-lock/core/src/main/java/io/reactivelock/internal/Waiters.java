@@ -1,5 +1,7 @@
 package io.reactivelock.internal;
 
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -8,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 /** The acquires that wait for one {@link NamedLock}, in their order of arrival. Guarded by the lock's monitor. */
 final class Waiters {
     private final LinkedDeque<AcquireSubscription> queue = new LinkedDeque<>();
-    private final WaiterLimit limit;
+    private final ClientRuntime runtime;
 
-    Waiters(WaiterLimit limit) {
-        this.limit = limit;
+    Waiters(ClientRuntime runtime) {
+        this.runtime = runtime;
     }
 
     @Nullable
@@ -44,11 +46,13 @@ final class Waiters {
 
     /** Counts the waiter against {@code maxWaiters}, or fails it. (F7) */
     private void admit(AcquireSubscription waiter, Step step) {
-        if (limit.enter()) {
+        if (runtime.waiterPlaces.tryAcquire()) {
             waiter.counted = true;
             step.signal(waiter::onQueued);
         } else {
-            fail(waiter, limit.exceeded(waiter.name()), step);
+            String message =
+                    runtime.options.maxWaiters() + " acquires are already waiting; see LockClientOptions.maxWaiters";
+            fail(waiter, new LockBackendException(waiter.name(), Kind.TRANSIENT, message, null), step);
         }
     }
 
@@ -58,7 +62,7 @@ final class Waiters {
             queue.remove(waiter.node);
             waiter.node = null;
             if (waiter.counted) {
-                limit.exit();
+                runtime.waiterPlaces.release();
             }
         }
     }

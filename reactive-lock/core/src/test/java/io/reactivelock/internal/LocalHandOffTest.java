@@ -333,7 +333,7 @@ class LocalHandOffTest {
         assertThat(List.<Number>of(
                         watched.runtime.timers.size(),
                         watched.runtime.pendingWork.count(),
-                        watched.runtime.waiterLimit.count(),
+                        watched.options().maxWaiters() - watched.runtime.waiterPlaces.availablePermits(),
                         watched.lockSession.signals.size(),
                         watched.lockSession.locks.size()))
                 .allMatch(count -> count.longValue() == 0);

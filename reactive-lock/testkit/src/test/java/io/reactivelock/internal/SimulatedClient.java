@@ -77,7 +77,7 @@ public final class SimulatedClient {
                         "signalled " + client.lockSession.signals.size(),
                         "locks " + client.lockSession.locks.size(),
                         "pending " + client.runtime.pendingWork.count(),
-                        "waiting " + client.runtime.waiterLimit.count())
+                        "waiting " + (client.options().maxWaiters() - client.runtime.waiterPlaces.availablePermits()))
                 .filter(count -> !count.endsWith(" 0"))
                 .toList();
     }

@@ -147,7 +147,7 @@ class MutinyRaceTest {
                         "signalled " + client.lockSession.signals.size(),
                         "locks " + client.lockSession.locks.size(),
                         "pending " + client.runtime.pendingWork.count(),
-                        "waiting " + client.runtime.waiterLimit.count())
+                        "waiting " + (client.options().maxWaiters() - client.runtime.waiterPlaces.availablePermits()))
                 .filter(count -> !count.endsWith(" 0"));
         return Stream.concat(held, inEngine).toList();
     }
