@@ -36,17 +36,7 @@ final class NamedLocks {
     }
 
     private NamedLock sharedLock(AcquireSubscription waiter) {
-        NamedLock known = shared.get(waiter.name());
-        if (known != null) {
-            return known;
-        }
-        NamedLock created = create(waiter);
-        NamedLock winner = shared.putIfAbsent(waiter.name(), created);
-        if (winner == null) {
-            return created;
-        }
-        pendingWork.exit();
-        return winner;
+        return shared.computeIfAbsent(waiter.name(), _ -> create(waiter));
     }
 
     private NamedLock separateLock(AcquireSubscription waiter) {
