@@ -14,13 +14,17 @@ final class MonoAcquire extends Mono<Lease> {
     final BackendSession session;
     final LockRequest request;
     final boolean singleTry;
-    final @Nullable AcquireSite site;
+
+    /** The stack trace of the call, for the warning about a dropped lease. Never thrown. */
+    final @Nullable Exception site;
 
     MonoAcquire(BackendSession session, LockRequest request, boolean singleTry) {
         this.session = session;
         this.request = request;
         this.singleTry = singleTry;
-        site = session.runtime.options.acquireSites() ? new AcquireSite(request.name()) : null;
+        site = session.runtime.options.acquireSites()
+                ? new Exception("the lock '" + request.name() + "' was acquired here")
+                : null;
     }
 
     @Override
