@@ -23,21 +23,13 @@ public final class LockBackendException extends LockException {
         /**
          * The call had no effect, and fails until the cause is repaired, such as a wrong type or a missing permission.
          */
-        PERMANENT(false, false),
+        PERMANENT,
         /**
          * The call had no effect and may succeed later. For example, the server is loading, read-only or out of memory.
          */
-        TRANSIENT(true, false),
+        TRANSIENT,
         /** No reply arrived, so the call may have taken effect. The same call may succeed later. */
-        UNKNOWN(true, true);
-
-        private final boolean transientFailure;
-        private final boolean outcomeUnknown;
-
-        Kind(boolean transientFailure, boolean outcomeUnknown) {
-            this.transientFailure = transientFailure;
-            this.outcomeUnknown = outcomeUnknown;
-        }
+        UNKNOWN
     }
 
     /**
@@ -73,11 +65,11 @@ public final class LockBackendException extends LockException {
 
     /** {@return whether the same call may succeed later} */
     public boolean isTransient() {
-        return kind.transientFailure;
+        return kind != Kind.PERMANENT;
     }
 
     /** {@return whether the call may have taken effect despite the failure} */
     public boolean isOutcomeUnknown() {
-        return kind.outcomeUnknown;
+        return kind == Kind.UNKNOWN;
     }
 }
