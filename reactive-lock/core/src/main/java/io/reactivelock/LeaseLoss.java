@@ -1,7 +1,6 @@
 package io.reactivelock;
 
 import java.time.Duration;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +19,6 @@ public record LeaseLoss(
         Reason reason,
         Duration noticedAfter,
         @Nullable Throwable cause) {
-
     /** The reason why a lease was lost. */
     public enum Reason {
         /**
@@ -35,22 +33,5 @@ public record LeaseLoss(
         MAX_HOLD,
         /** The client was closed. */
         DISPOSED
-    }
-
-    /**
-     * Creates the value. Only the cause may be null.
-     *
-     * @param name the lock name
-     * @param token the token of the lost lease
-     * @param reason the reason for the loss
-     * @param noticedAfter the time from the end of the lease's validity until the loss was noticed; zero if it was
-     *     noticed earlier
-     * @param cause the last renewal failure, or null if there was none
-     */
-    public LeaseLoss {
-        Objects.requireNonNull(name, "name");
-        Objects.requireNonNull(token, "token");
-        Objects.requireNonNull(reason, "reason");
-        Objects.requireNonNull(noticedAfter, "noticedAfter");
     }
 }

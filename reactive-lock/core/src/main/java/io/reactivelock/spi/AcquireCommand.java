@@ -3,7 +3,6 @@ package io.reactivelock.spi;
 import io.reactivelock.Holder;
 import io.reactivelock.Permits;
 import java.time.Duration;
-import java.util.Objects;
 
 /**
  * The arguments of one attempt to acquire a lock. Immutable and thread-safe.
@@ -18,24 +17,6 @@ import java.util.Objects;
  */
 public record AcquireCommand(
         String name, Holder holder, Duration leaseTime, long tokenAbove, int tokens, Permits permits) {
-    /**
-     * Creates a command. No argument may be null.
-     *
-     * @param name the validated lock name
-     * @param holder the holder that requests the lock
-     * @param leaseTime how long the server keeps the grant without a renewal; the backend rounds it up to its unit
-     * @param tokenAbove the value that the token must exceed, 0 or more
-     * @param tokens the number of consecutive tokens to reserve, 1 or more: one for each lease that the client expects
-     *     to serve from the grant. The backend may reserve fewer
-     * @param permits the requested {@link LockBackend#permits() permits}, or {@link Permits#LOCK} for an exclusive lock
-     */
-    public AcquireCommand {
-        Objects.requireNonNull(name, "name");
-        Objects.requireNonNull(holder, "holder");
-        Objects.requireNonNull(leaseTime, "leaseTime");
-        Objects.requireNonNull(permits, "permits");
-    }
-
     /**
      * Creates a command for an exclusive lock.
      *

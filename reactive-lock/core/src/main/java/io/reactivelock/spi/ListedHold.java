@@ -2,7 +2,6 @@ package io.reactivelock.spi;
 
 import io.reactivelock.Holder;
 import java.time.Duration;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,20 +22,6 @@ public record ListedHold(
         @Nullable Duration heldFor) {
     /** The client id of every stand-in: "revoke" in ASCII. */
     private static final long REVOKED_CLIENT = 0x7265_766f_6b65L;
-
-    /**
-     * Creates an entry. Only the age may be null.
-     *
-     * @param holder the holder that the store knows, or its stand-in after a revocation
-     * @param permits the number of permits; 1 for a lock
-     * @param token the highest token that the grant reserves
-     * @param remaining the longest time that the lease can last without a renewal
-     * @param heldFor the age of the grant by the server's clock, or null if the store does not record it
-     */
-    public ListedHold {
-        Objects.requireNonNull(holder, "holder");
-        Objects.requireNonNull(remaining, "remaining");
-    }
 
     /** {@return whether an operator has revoked this grant, so that a stand-in keeps the lock taken} */
     public boolean isRevoked() {

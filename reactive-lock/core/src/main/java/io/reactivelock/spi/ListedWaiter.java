@@ -2,7 +2,6 @@ package io.reactivelock.spi;
 
 import io.reactivelock.Holder;
 import java.time.Duration;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,14 +10,4 @@ import org.jspecify.annotations.Nullable;
  * @param holder the holder that requests the lock
  * @param waitedFor the time in the queue by the server's clock, or null if the store does not record it
  */
-public record ListedWaiter(Holder holder, @Nullable Duration waitedFor) {
-    /**
-     * Creates an entry. The holder must not be null.
-     *
-     * @param holder the holder that requests the lock
-     * @param waitedFor the time in the queue by the server's clock, or null if the store does not record it
-     */
-    public ListedWaiter {
-        Objects.requireNonNull(holder, "holder");
-    }
-}
+public record ListedWaiter(Holder holder, @Nullable Duration waitedFor) {}

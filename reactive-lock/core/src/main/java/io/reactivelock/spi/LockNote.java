@@ -1,7 +1,6 @@
 package io.reactivelock.spi;
 
 import java.time.Instant;
-import java.util.Objects;
 
 /**
  * A note that a holder stored next to its lock. Immutable and thread-safe.
@@ -11,17 +10,4 @@ import java.util.Objects;
  *     server reports no time
  * @param text the text of the note
  */
-public record LockNote(long token, Instant since, String text) {
-    /**
-     * Creates a note. No argument may be null.
-     *
-     * @param token the value of the writer's fencing token
-     * @param since the time of the first note with this token, by the server's clock, or by the writer's clock if the
-     *     server reports no time
-     * @param text the text of the note
-     */
-    public LockNote {
-        Objects.requireNonNull(since, "since");
-        Objects.requireNonNull(text, "text");
-    }
-}
+public record LockNote(long token, Instant since, String text) {}

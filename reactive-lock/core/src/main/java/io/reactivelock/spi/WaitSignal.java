@@ -1,7 +1,6 @@
 package io.reactivelock.spi;
 
 import io.reactivelock.Holder;
-import java.util.Objects;
 
 /**
  * A signal from a {@link WaitQueue} to its waiters. Signals may be late or lost, which only costs time. Immutable and
@@ -21,16 +20,7 @@ public sealed interface WaitSignal {
      *
      * @param holder the waiter that should try again at once
      */
-    record Turn(Holder holder) implements WaitSignal {
-        /**
-         * Creates the signal. The holder must not be null.
-         *
-         * @param holder the waiter that should try again at once
-         */
-        public Turn {
-            Objects.requireNonNull(holder, "holder");
-        }
-    }
+    record Turn(Holder holder) implements WaitSignal {}
 
     /**
      * A signal that other clients wait for a lock that was granted with several tokens. The holder's client should soon
@@ -38,16 +28,7 @@ public sealed interface WaitSignal {
      *
      * @param holder the holder that the backend stores for the grant
      */
-    record Contended(Holder holder) implements WaitSignal {
-        /**
-         * Creates the signal. The holder must not be null.
-         *
-         * @param holder the holder that the backend stores for the grant
-         */
-        public Contended {
-            Objects.requireNonNull(holder, "holder");
-        }
-    }
+    record Contended(Holder holder) implements WaitSignal {}
 
     /** The reply to a {@link WaitQueue#heartbeat}, which proves that signals reach this client. */
     record Heartbeat() implements WaitSignal {}
