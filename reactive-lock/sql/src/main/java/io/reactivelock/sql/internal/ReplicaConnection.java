@@ -2,8 +2,6 @@ package io.reactivelock.sql.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
@@ -18,7 +16,6 @@ public final class ReplicaConnection {
 
     private final Connection connection;
     private final JdbcSchemaProbe probe;
-    private final Lock connectionLock = new ReentrantLock();
 
     public ReplicaConnection(Connection connection, JdbcSchemaProbe probe) {
         this.connection = connection;
@@ -26,36 +23,29 @@ public final class ReplicaConnection {
     }
 
     public Mono<String> readToken(String lock) {
-        return Mono.fromCallable(() -> {
-                    connectionLock.lock();
-                    try {
-                        String product = connection.getMetaData().getDatabaseProductName();
-                        return probe.queryForString(connection, GuardProbe.tokenQuery(product, lock));
-                    } finally {
-                        connectionLock.unlock();
-                    }
-                })
-                .subscribeOn(Schedulers.boundedElastic());
+        return Mono.fromCallable(() -> queryToken(lock)).subscribeOn(Schedulers.boundedElastic());
+    }
+
+    private synchronized String queryToken(String lock) throws SQLException {
+        String product = connection.getMetaData().getDatabaseProductName();
+        return probe.queryForString(connection, GuardProbe.tokenQuery(product, lock));
     }
 
     /** Waits for a query that has outlasted the holder's wait. The probe's timeout limits that query. */
-    @SuppressWarnings("LockNotBeforeTry") // nothing runs under the lock
-    public void awaitIdle() {
-        connectionLock.lock();
-        connectionLock.unlock();
+    public synchronized void awaitIdle() {
+        // Entering the monitor is the wait.
     }
 
     /** Returns the connection to its pool once any running query has finished. */
     public void closeInBackground() {
-        Schedulers.boundedElastic().schedule(() -> {
-            connectionLock.lock();
-            try {
-                connection.close();
-            } catch (SQLException e) {
-                LOG.debug("Could not close the connection to a replica", e);
-            } finally {
-                connectionLock.unlock();
-            }
-        });
+        Schedulers.boundedElastic().schedule(this::close);
+    }
+
+    private synchronized void close() {
+        try {
+            connection.close();
+        } catch (SQLException e) {
+            LOG.debug("Could not close the connection to a replica", e);
+        }
     }
 }
