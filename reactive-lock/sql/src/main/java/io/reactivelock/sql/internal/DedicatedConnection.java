@@ -7,6 +7,7 @@ import io.reactivelock.shared.internal.Futures;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -128,10 +129,7 @@ public final class DedicatedConnection {
     private Mono<Void> discard(Connection connection) {
         return Mono.defer(() -> {
             CompletableFuture<Connection> existing = current.get();
-            if (existing != null
-                    && existing.isDone()
-                    && !existing.isCompletedExceptionally()
-                    && existing.getNow(connection) == connection) {
+            if (existing != null && existing.state() == Future.State.SUCCESS && existing.resultNow() == connection) {
                 current.compareAndSet(existing, null);
             }
             return PooledConnections.discard(connection, timeouts);
