@@ -2,6 +2,8 @@ package io.reactivelock.sql.internal;
 
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -16,19 +18,16 @@ import reactor.core.scheduler.Schedulers;
  * A timer that many timeouts of the same length share. The SQL backends and guards use it for connections and replies,
  * because a scheduled task for each call would wake a thread each time.
  *
- * <p>Pending {@link Wait}s form a linked list in deadline order, and one task is scheduled for the oldest. A wait is
- * unlinked as soon as it ends, so a slow reply keeps no later waits in memory. This class is thread-safe. Timeouts fire
- * on {@code Schedulers.parallel()}, outside the monitor.
+ * <p>Pending {@link Wait}s are kept in deadline order, and one task is scheduled for the oldest. A wait is removed as
+ * soon as it ends, so a slow reply keeps no later waits in memory. This class is thread-safe. Timeouts fire on
+ * {@code Schedulers.parallel()}, outside the monitor.
  */
 public final class ReplyTimeouts {
     private final Duration length;
     private volatile Scheduler scheduler = Schedulers.parallel();
 
-    /** The sentinel of the circular list. This object's monitor guards the fields of all waits. */
-    private final Wait sentinel = new Wait() {
-        @Override
-        protected void expired() {}
-    };
+    /** This object's monitor guards the set, and the fields of all waits. */
+    private final SequencedSet<Wait> waits = new LinkedHashSet<>();
 
     /** Whether {@link #expireOverdue} is scheduled or running. */
     private boolean armed;
@@ -91,7 +90,7 @@ public final class ReplyTimeouts {
     public synchronized boolean end(Wait wait) {
         boolean first = !wait.ended;
         wait.ended = true;
-        wait.unlink();
+        waits.remove(wait);
         return first;
     }
 
@@ -117,7 +116,7 @@ public final class ReplyTimeouts {
         }
     }
 
-    /** Adds a wait to the list unless it has ended, and returns whether the caller must arm the timer. */
+    /** Adds a wait unless it has ended, and returns whether the caller must arm the timer. */
     private synchronized boolean append(Wait wait) {
         if (wait.ended) {
             return false;
@@ -126,7 +125,7 @@ public final class ReplyTimeouts {
             replaceScheduler();
         }
         wait.deadline = now() + length.toNanos();
-        wait.linkBetween(sentinel.previous, sentinel);
+        waits.add(wait);
         boolean arm = !armed;
         armed = true;
         return arm;
@@ -139,54 +138,34 @@ public final class ReplyTimeouts {
     private void replaceScheduler() {
         scheduler = Schedulers.parallel();
         armed = false;
-        for (Wait wait = sentinel.next; wait != sentinel; wait = wait.next) {
+        for (Wait wait : waits) {
             wait.deadline = now() + length.toNanos();
         }
     }
 
     /** Ends and returns the oldest wait if it is due, and otherwise returns null. */
     private synchronized @Nullable Wait pollExpired(long now) {
-        Wait oldest = sentinel.next;
-        return oldest != sentinel && oldest.deadline - now <= 0 && end(oldest) ? oldest : null;
+        Wait oldest = waits.isEmpty() ? null : waits.getFirst();
+        return oldest != null && oldest.deadline - now <= 0 && end(oldest) ? oldest : null;
     }
 
-    /** Returns the time until the next deadline, at least 0. For an empty list, disarms the timer and returns -1. */
+    /** Returns the time until the next deadline, at least 0. Without a wait, disarms the timer and returns -1. */
     private synchronized long nanosUntilNextDeadline(long now) {
-        armed = sentinel.next != sentinel;
-        return armed ? Math.max(0, sentinel.next.deadline - now) : -1;
+        armed = !waits.isEmpty();
+        return armed ? Math.max(0, waits.getFirst().deadline - now) : -1;
     }
 
     /** Returns the number of waits, for tests. */
     synchronized int size() {
-        int size = 0;
-        for (Wait wait = sentinel.next; wait != sentinel; wait = wait.next) {
-            size++;
-        }
-        return size;
+        return waits.size();
     }
 
-    /** One pending timeout, which cannot be reused. It is a node of the list, and links to itself while outside it. */
+    /** One pending timeout, which cannot be reused. */
     public abstract static class Wait {
-        private Wait previous = this;
-        private Wait next = this;
         private long deadline;
         private boolean ended;
 
         /** Runs at the deadline, unless the wait has ended before. */
         protected abstract void expired();
-
-        private void linkBetween(Wait before, Wait after) {
-            previous = before;
-            next = after;
-            before.next = this;
-            after.previous = this;
-        }
-
-        private void unlink() {
-            previous.next = next;
-            next.previous = previous;
-            previous = this;
-            next = this;
-        }
     }
 }
