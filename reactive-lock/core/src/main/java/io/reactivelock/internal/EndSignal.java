@@ -1,5 +1,7 @@
 package io.reactivelock.internal;
 
+import java.util.LinkedHashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
@@ -11,8 +13,8 @@ import reactor.core.publisher.Operators;
  * every request of a service may subscribe to its leader's lease. Reactor's sinks copy an array for each.
  */
 final class EndSignal<T> extends Mono<T> {
-    // Guarded by this. The list is created for the first subscriber.
-    private @Nullable LinkedDeque<Listener> listeners;
+    // Guarded by this. The set is created for the first subscriber.
+    private @Nullable Set<Listener> listeners;
     private boolean ended;
     private @Nullable T outcome;
 
@@ -34,18 +36,17 @@ final class EndSignal<T> extends Mono<T> {
             return false;
         }
         if (listeners == null) {
-            listeners = new LinkedDeque<>();
+            listeners = LinkedHashSet.newLinkedHashSet(1);
         }
         if (!listener.isCancelled()) {
-            listener.node = listeners.add(listener);
+            listeners.add(listener);
         }
         return true;
     }
 
     private synchronized void remove(Listener listener) {
-        if (listeners != null && listener.node != null) {
-            listeners.remove(listener.node);
-            listener.node = null;
+        if (listeners != null) {
+            listeners.remove(listener);
         }
     }
 
@@ -58,7 +59,7 @@ final class EndSignal<T> extends Mono<T> {
     }
 
     private void end(@Nullable T value) {
-        LinkedDeque<Listener> all;
+        Set<Listener> all;
         synchronized (this) {
             ended = true;
             outcome = value;
@@ -66,16 +67,13 @@ final class EndSignal<T> extends Mono<T> {
             listeners = null;
         }
         if (all != null) {
-            all.copy().forEach(listener -> listener.end(value));
+            all.forEach(listener -> listener.end(value));
         }
     }
 
     /** Keeps a value until its subscriber has requested it. */
     private final class Listener extends Operators.MonoSubscriber<T, T> {
         private static final String THREW = "A subscriber of lost(), close() or whenClosing() threw an exception";
-
-        /** Guarded by the signal. */
-        private LinkedDeque.@Nullable Node<Listener> node;
 
         Listener(CoreSubscriber<? super T> actual) {
             super(actual);

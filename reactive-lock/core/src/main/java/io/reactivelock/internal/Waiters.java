@@ -3,13 +3,15 @@ package io.reactivelock.internal;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockException;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The acquires that wait for one {@link NamedLock}, in their order of arrival. Guarded by the lock's monitor. */
 final class Waiters {
-    private final LinkedDeque<AcquireSubscription> queue = new LinkedDeque<>();
+    private final SequencedSet<AcquireSubscription> queue = LinkedHashSet.newLinkedHashSet(1);
     private final ClientRuntime runtime;
 
     Waiters(ClientRuntime runtime) {
@@ -18,7 +20,7 @@ final class Waiters {
 
     @Nullable
     AcquireSubscription first() {
-        return queue.first();
+        return queue.isEmpty() ? null : queue.getFirst();
     }
 
     int size() {
@@ -26,19 +28,19 @@ final class Waiters {
     }
 
     boolean isEmpty() {
-        return queue.size() == 0;
+        return queue.isEmpty();
     }
 
     /** Appends a waiter. The only waiter of a lock that may be free counts after the backend's reply. */
     void add(AcquireSubscription waiter, boolean behindLease, Step step) {
-        waiter.node = queue.add(waiter);
+        queue.add(waiter);
         if (behindLease || queue.size() > 1) {
             admit(waiter, step);
         }
     }
 
     void admitFirst(Step step) {
-        AcquireSubscription first = queue.first();
+        AcquireSubscription first = first();
         if (first != null && !first.counted) {
             admit(first, step);
         }
@@ -58,12 +60,8 @@ final class Waiters {
 
     /** Removes the waiter if it is still queued. */
     void remove(AcquireSubscription waiter) {
-        if (waiter.node != null) {
-            queue.remove(waiter.node);
-            waiter.node = null;
-            if (waiter.counted) {
-                runtime.waiterPlaces.release();
-            }
+        if (queue.remove(waiter) && waiter.counted) {
+            runtime.waiterPlaces.release();
         }
     }
 
@@ -74,7 +72,7 @@ final class Waiters {
     }
 
     void endAll(Consumer<AcquireSubscription> end, Step step) {
-        List<AcquireSubscription> all = queue.copy();
+        List<AcquireSubscription> all = List.copyOf(queue);
         all.forEach(this::remove);
         step.signal(() -> all.forEach(end));
     }
