@@ -23,9 +23,7 @@ interface AcquireContract extends LockSubjectSource {
         assertThat(lease.name()).isEqualTo(scene.name);
         assertThat(lease.token().value()).isPositive();
         assertThat(lease.isValid()).isTrue();
-        assertThat(lease.remaining())
-                .isPositive()
-                .isLessThan(scene.request().leaseTime());
+        assertThat(lease.remaining()).isPositive().isLessThan(scene.request().leaseTime());
         assertThat(scene.isFree()).isFalse();
         assertThat(scene.await(scene.client.tryAcquire(scene.request()).hasElement()))
                 .isFalse();
@@ -174,7 +172,6 @@ interface AcquireContract extends LockSubjectSource {
         assertThatThrownBy(() -> scene.client.tryAcquire(null)).isInstanceOf(NullPointerException.class);
         assertThatThrownBy(() -> scene.client.withLock(null, lease -> Mono.just(1)))
                 .isInstanceOf(NullPointerException.class);
-        assertThatThrownBy(() -> scene.client.withLock(scene.request(), null))
-                .isInstanceOf(NullPointerException.class);
+        assertThatThrownBy(() -> scene.client.withLock(scene.request(), null)).isInstanceOf(NullPointerException.class);
     }
 }

@@ -94,8 +94,8 @@ interface ReleaseContract extends LockSubjectSource {
     @DisplayName("C6: concurrent releases of a lease send one request and share its result")
     default void releasesOnce(Scene scene) {
         Lease lease = scene.acquired();
-        List<Boolean> results = scene.await(
-                Flux.range(0, 16).flatMap(i -> lease.release(), 16).collectList());
+        List<Boolean> results =
+                scene.await(Flux.range(0, 16).flatMap(i -> lease.release(), 16).collectList());
         assertThat(results).hasSize(16).containsOnly(true);
         assertThat(scene.await(lease.release())).isTrue();
         assertThat(scene.network.calls(LockOperation.RELEASE)).isEqualTo(1);
@@ -147,8 +147,7 @@ interface ReleaseContract extends LockSubjectSource {
     @DisplayName("C4: work that ends while the lease is valid returns its value, even if the release fails")
     default void yieldsTheValueThoughTheReleaseFails(Scene scene) {
         scene.network.always(LockOperation.RELEASE, LockFault.refuse(Kind.PERMANENT));
-        Holder value =
-                scene.await(scene.client.withLock(scene.request(), lease -> Mono.just(lease.backendHolder())));
+        Holder value = scene.await(scene.client.withLock(scene.request(), lease -> Mono.just(lease.backendHolder())));
 
         scene.network.heal();
         assertThat(scene.await(scene.network.release(scene.name, value))).isTrue();
@@ -187,8 +186,8 @@ interface ReleaseContract extends LockSubjectSource {
                         scene.client.acquire(scene.request()),
                         scene.client.tryAcquire(scene.request()),
                         scene.client.withLock(scene.request(), late -> Mono.just(1)))
-                .forEach(refused -> assertThatThrownBy(() -> scene.await(refused))
-                        .isInstanceOf(LockClientDisposedException.class));
+                .forEach(refused ->
+                        assertThatThrownBy(() -> scene.await(refused)).isInstanceOf(LockClientDisposedException.class));
         scene.awaitEnd(scene.client.close());
     }
 }

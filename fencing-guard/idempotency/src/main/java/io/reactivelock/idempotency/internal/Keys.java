@@ -14,8 +14,8 @@ public final class Keys {
     private static final String CHARACTERS = "(?:[ !#-\\[\\]-~]|\\\\[\"\\\\])*+";
 
     /** The parameters of an item, which the draft does not define. Each value is a string, bytes, or one word. */
-    private static final String PARAMETERS = "(?:; *+[a-z*][a-z0-9_.*-]*+(?:=(?:\"" + CHARACTERS
-            + "\"|:[\\w+/=]*+:|[\\w!#$%&'*+.^`|~:/?@-]++))?+)*+";
+    private static final String PARAMETERS =
+            "(?:; *+[a-z*][a-z0-9_.*-]*+(?:=(?:\"" + CHARACTERS + "\"|:[\\w+/=]*+:|[\\w!#$%&'*+.^`|~:/?@-]++))?+)*+";
 
     private static final Pattern QUOTED = Pattern.compile("\"(" + CHARACTERS + ")\"" + PARAMETERS);
     private static final Pattern ESCAPE = Pattern.compile("\\\\(.)");

@@ -152,8 +152,8 @@ final class SpringDataSources {
         templates.forEach((name, template) ->
                 replace(template.getDataSource(), source -> fence.apply(source, name), template::setDataSource));
         BeanDefinitionInspector.singletons(beans, DataSourceTransactionManager.class)
-                .forEach((name, manager) -> replace(
-                        manager.getDataSource(), source -> fence.apply(source, name), manager::setDataSource));
+                .forEach((name, manager) ->
+                        replace(manager.getDataSource(), source -> fence.apply(source, name), manager::setDataSource));
     }
 
     private static void replace(@Nullable DataSource old, UnaryOperator<DataSource> fence, Consumer<DataSource> set) {
