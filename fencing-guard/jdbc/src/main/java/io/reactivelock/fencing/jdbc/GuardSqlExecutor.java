@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
-import io.reactivelock.shared.internal.TextCache;
+import io.reactivelock.sql.internal.PositionalSql;
 import java.sql.Blob;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -14,7 +14,6 @@ import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,14 +21,21 @@ import org.jspecify.annotations.Nullable;
  * notices into a {@link Reply}. It blocks. {@link JdbcSession} calls it under the session's lock.
  */
 final class GuardSqlExecutor {
-    private static final Pattern NUMBERED = Pattern.compile("\\$(\\d++)");
-
     private GuardSqlExecutor() {}
 
     static Reply send(Connection connection, Sql sql, boolean isMySql) throws SQLException {
         return isMySql
                 ? run(connection, sql, true)
-                : new PgDriver(connection).withoutAutosave(() -> run(connection, sql, false));
+                : new PgDriver(connection).withoutAutosave(() -> run(connection, positional(sql), false));
+    }
+
+    private static Sql positional(Sql sql) {
+        if (sql.values().isEmpty()) {
+            return sql;
+        }
+        PositionalSql positional =
+                sql.isOfUser() ? PositionalSql.of(sql.text(), sql.values().size()) : PositionalSql.of(sql.text());
+        return new Sql(positional.text(), positional.arrange(sql.values()), sql.isOfUser());
     }
 
     /** Executes with fetch size 0, because the application's default would leave a cursor open and delay completion. */
@@ -41,49 +47,12 @@ final class GuardSqlExecutor {
                 return read(statement, statement.execute(sql.text()), sql, isMySql);
             }
         }
-        PositionalSql positional = isMySql ? null : PositionalSql.of(sql);
-        try (PreparedStatement statement =
-                connection.prepareStatement(positional == null ? sql.text() : positional.text())) {
-            int count = positional == null
-                    ? sql.values().size()
-                    : positional.indexes().size();
-            for (int i = 0; i < count; i++) {
-                statement.setObject(
-                        i + 1,
-                        sql.values()
-                                .get(
-                                        positional == null
-                                                ? i
-                                                : positional.indexes().get(i)));
+        try (PreparedStatement statement = connection.prepareStatement(sql.text())) {
+            for (int i = 0; i < sql.values().size(); i++) {
+                statement.setObject(i + 1, sql.values().get(i));
             }
             statement.setFetchSize(0);
             return read(statement, statement.execute(), sql, isMySql);
-        }
-    }
-
-    /**
-     * SQL in which PostgreSQL's {@code $1} parameters are replaced by JDBC's {@code ?}.
-     *
-     * @param indexes the index of the value for each {@code ?}, because a numbered parameter can occur more than once
-     */
-    private record PositionalSql(String text, List<Integer> indexes) {
-        private static final TextCache<PositionalSql> CACHE = new TextCache<>(text -> of(text, Integer.MAX_VALUE));
-
-        static PositionalSql of(Sql sql) {
-            return sql.isOfUser() ? of(sql.text(), sql.values().size()) : CACHE.of(sql.text());
-        }
-
-        private static PositionalSql of(String numbered, int values) {
-            List<Integer> indexes = new ArrayList<>();
-            String text = NUMBERED.matcher(numbered).replaceAll(parameter -> {
-                int number = Integer.parseInt(parameter.group(1));
-                if (number > values) {
-                    return "$0"; // keeps the matched text, which must be part of a literal or a comment
-                }
-                indexes.add(number - 1);
-                return "?";
-            });
-            return new PositionalSql(text, List.copyOf(indexes));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.reactivelock.jdbc;
 
 import io.r2dbc.spi.Statement;
+import io.reactivelock.sql.internal.PositionalSql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -81,12 +82,10 @@ final class JdbcStatement implements Statement {
             }
         }
         PositionalSql positional = database == Database.POSTGRESQL ? PositionalSql.of(text) : null;
+        List<Object> values = positional == null ? parameters : positional.arrange(parameters);
         try (PreparedStatement statement = prepare(connection, positional == null ? text : positional.text())) {
-            int placeholders = (positional == null ? parameters : positional.parameters()).size();
-            for (int i = 0; i < placeholders; i++) {
-                Object value = parameters.get(
-                        positional == null ? i : positional.parameters().get(i));
-                statement.setObject(i + 1, forDriver(connection, value));
+            for (int i = 0; i < values.size(); i++) {
+                statement.setObject(i + 1, forDriver(connection, values.get(i)));
             }
             started.accept(statement);
             boolean hasRows = statement.execute();
