@@ -72,9 +72,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
                 connection.getMetaData().getDatabaseProductVersion());
         this.driver = driver;
         this.showsNotifications = PgJdbc.IS_PRESENT && PgJdbc.Driver.isBehind(connection);
-        this.handshakeSessionId = showsNotifications
-                ? PgJdbc.Driver.handshakeSessionId(connection)
-                : JdbcDrivers.handshakeSessionId(driver);
+        this.handshakeSessionId = JdbcDrivers.handshakeSessionId(driver);
         this.needsTransaction = database == Database.POSTGRESQL
                 && connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED;
         this.canceller = showsNotifications ? PgJdbc.Driver.canceller(connection) : this::cancelStatement;

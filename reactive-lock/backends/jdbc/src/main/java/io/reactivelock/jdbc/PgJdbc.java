@@ -36,10 +36,6 @@ final class PgJdbc {
             return connection.isWrapperFor(PGConnection.class);
         }
 
-        static long handshakeSessionId(Connection connection) throws SQLException {
-            return connection.unwrap(PGConnection.class).getBackendPID();
-        }
-
         /** Returns a call that interrupts the running statement, also after its socket has been closed. */
         static Threads.Blocking<Void> canceller(Connection connection) throws SQLException {
             QueryExecutor session = connection.unwrap(BaseConnection.class).getQueryExecutor();
