@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal.fence;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
@@ -22,12 +23,25 @@ import reactor.core.publisher.Mono;
  * throw at once, and nothing is sent before a subscription.
  */
 public interface Fences {
+    /** Replaces a token's zero holder, which would match a row after {@code fenceOff}. The bytes spell "nobody". */
+    String PRESENTED_NOBODY = "000000000000000000006e6f626f6479";
+
     /** A call that waits for a fence, with its description for error messages. */
     record Call<T>(String description, Mono<T> result) {}
 
     /** Describes a call for several resources, given its description for the first of them. */
     static String describe(String ofFirst, int resources) {
         return resources == 1 ? ofFirst : ofFirst + " and " + (resources - 1) + " more";
+    }
+
+    /**
+     * Returns the holder to send, in hexadecimal. It replaces the zero holder, which a token from another source can
+     * have, so that the token never matches a fenced-off row. (O4)
+     */
+    static String holder(FencingToken token) {
+        return token.holder().equals(FencingGuard.NOBODY)
+                ? PRESENTED_NOBODY
+                : token.holder().toString();
     }
 
     Mono<Void> createSchema();

@@ -3,7 +3,6 @@ package io.reactivelock.fencing.internal.mysql;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.FencingToken;
-import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.shared.internal.Checks;
 import java.time.Duration;
@@ -16,9 +15,6 @@ import java.util.Objects;
  */
 final class MySqlArguments {
     private static final int MAX_LENGTH = 512;
-
-    /** Replaces a token's zero holder, which would match a row after {@code fenceOff}. The bytes spell "nobody". */
-    private static final String PRESENTED_NOBODY = "000000000000000000006e6f626f6479";
 
     private MySqlArguments() {}
 
@@ -64,15 +60,5 @@ final class MySqlArguments {
             throw new IllegalArgumentException(
                     description + " must be 1 to " + FenceLimits.MAX_TOKEN + ", but was " + value);
         }
-    }
-
-    /**
-     * Returns the holder in hexadecimal. It replaces the zero holder, which a token from another source can have, so
-     * that the token never matches a fenced-off row. (O4)
-     */
-    static String holder(FencingToken token) {
-        return token.holder().equals(FencingGuard.NOBODY)
-                ? PRESENTED_NOBODY
-                : token.holder().toString();
     }
 }

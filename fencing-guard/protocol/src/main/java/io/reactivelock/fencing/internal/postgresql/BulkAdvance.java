@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.fence.Fences;
 import io.reactivelock.fencing.internal.session.FenceCall;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +61,7 @@ final class BulkAdvance {
                     "advance of resource '" + FencingGuardException.excerpt(first) + "' to token " + token.value(),
                     FenceSql.ADVANCE_ONE,
                     0,
-                    List.of(first, token.value(), FenceArguments.holder(token), lockTimeoutMillis));
+                    List.of(first, token.value(), Fences.holder(token), lockTimeoutMillis));
         }
         PresentedTokens presented = new PresentedTokens(asked);
         return new FenceCall(

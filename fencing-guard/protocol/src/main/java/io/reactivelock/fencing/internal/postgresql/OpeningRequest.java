@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.fence.Due;
+import io.reactivelock.fencing.internal.fence.Fences;
 import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.shared.internal.tokens.KnownTokens;
 import java.util.List;
@@ -47,7 +48,7 @@ final class OpeningRequest {
 
     /** Returns the resource, the token and the holder as the guard's routines take them. */
     static List<Object> parameters(String resource, FencingToken token) {
-        return List.of(resource, token.value(), FenceArguments.holder(token));
+        return List.of(resource, token.value(), Fences.holder(token));
     }
 
     OpeningRequest add(String statement) {
@@ -68,7 +69,7 @@ final class OpeningRequest {
         due.tokens()
                 .forEach((resource, token) -> add(
                         due.flushes() ? ADVANCE : ADVANCE_UNFLUSHED,
-                        List.of(resource, token.value(), FenceArguments.holder(token), lockTimeoutMillis)));
+                        List.of(resource, token.value(), Fences.holder(token), lockTimeoutMillis)));
         return add("COMMIT");
     }
 

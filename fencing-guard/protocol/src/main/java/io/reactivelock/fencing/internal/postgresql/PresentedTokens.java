@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.fence.Fences;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,7 @@ final class PresentedTokens {
         Object resources = entries.stream().map(Map.Entry::getKey).toArray(String[]::new);
         Object tokens = entries.stream().map(entry -> entry.getValue().value()).toArray(Long[]::new);
         Object holders = entries.stream()
-                .map(entry -> FenceArguments.holder(entry.getValue()))
+                .map(entry -> Fences.holder(entry.getValue()))
                 .toArray(String[]::new);
         return Stream.concat(Stream.of(resources, tokens, holders), Arrays.stream(others))
                 .toList();
