@@ -33,7 +33,7 @@ record CleanupSteps(CallRunner<?> runner, CleanupSql sql, String description) {
 
     private Throwable translate(Throwable error) {
         if (!sql.lacksPrivilege(error)) {
-            return runner.dialect().translateGuardError(description, Stage.OPEN, error);
+            return runner.dialect().errors().translateGuardError(description, Stage.OPEN, error);
         }
         String message = description + ": " + error.getMessage() + "; have an administrator run " + sql.grants();
         return new FencingGuardException(Kind.PERMANENT, message, error);

@@ -42,7 +42,7 @@ final class FailureAnalyzer {
     /** Emits whether an error means that the session is gone, and marks the connection unusable if so. */
     Mono<Boolean> hasLostSession(Throwable error) {
         Throwable cause = error instanceof FencingGuardException && error.getCause() != null ? error.getCause() : error;
-        if (!transaction.runner.dialect().isLost(cause)) {
+        if (!transaction.runner.dialect().errors().isLost(cause)) {
             return Mono.just(false);
         }
         return monitored.session().hasEnded().doOnNext(hasEnded -> {
@@ -85,7 +85,7 @@ final class FailureAnalyzer {
     boolean mayHaveCommitted(Throwable error) {
         return error instanceof FencingGuardException guardError
                 ? guardError.isOutcomeUnknown()
-                : transaction.runner.dialect().endsConnection(error);
+                : transaction.runner.dialect().errors().endsConnection(error);
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.reactivelock.fencing.internal.call;
 
 import io.reactivelock.fencing.internal.liveness.SessionInspector;
-import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.text.UserStatement;
@@ -15,20 +14,7 @@ import reactor.core.publisher.Mono;
  * {@link CallRunner} share it, so it must be thread-safe. A {@code description} names the operation in error messages.
  */
 public interface Dialect {
-    /** Translates a failure to get a connection. */
-    Throwable ofConnecting(String description, Throwable error);
-
-    /** Translates the error of the guard's own statement. Every database error becomes a guard exception. */
-    Throwable translateGuardError(String description, Stage stage, Throwable error);
-
-    /** Translates the error of a user's statement, if it concerns the fence, the transaction or the connection. */
-    Throwable translateUserError(String description, Stage stage, Throwable error);
-
-    /** Returns whether a connection must be closed after an error, so that no later borrower gets it. */
-    boolean endsConnection(Throwable error);
-
-    /** Returns whether the connection or a reply was lost. */
-    boolean isLost(Throwable error);
+    DatabaseErrors errors();
 
     /**
      * Runs a call on a borrowed connection in auto-commit, which MySQL's dialect turns on if necessary. It fails if the
@@ -46,9 +32,6 @@ public interface Dialect {
 
     /** Returns the query with which dead-connection detection finds out whether a session is active. */
     SessionInspector inspector();
-
-    /** Returns whether an error reports a transaction that the guard did not begin. PostgreSQL has no such error. */
-    boolean isForeignTransaction(Throwable error);
 
     /**
      * Runs statements, and fails if the server reports an open transaction, which must never commit. PostgreSQL sends
@@ -119,9 +102,6 @@ public interface Dialect {
     default Sql forDriver(Sql statement) {
         return statement;
     }
-
-    /** Returns whether a driver's error means that the session has not found one of the guard's tables or routines. */
-    boolean lacksGuard(Throwable error);
 
     /** Sees each reply to the guard's statements, in order to report the sessions that they have terminated. */
     default void onReply(Reply reply) {}

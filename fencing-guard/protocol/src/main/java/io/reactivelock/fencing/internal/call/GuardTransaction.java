@@ -222,7 +222,7 @@ public final class GuardTransaction<C> {
     <T> Mono<T> run(Function<GuardTransaction<C>, Mono<T>> body) {
         monitored.cancellation().subscribe(null, cancelled -> canceller.start());
         return Mono.defer(() -> plan.open().apply(this))
-                .onErrorMap(e -> dialect.translateGuardError(plan.description(), Stage.OPEN, e))
+                .onErrorMap(e -> dialect.errors().translateGuardError(plan.description(), Stage.OPEN, e))
                 // A failed begin can be retried on another connection. The work must not run twice. (A13)
                 .doOnNext(shouldRun -> monitored.forbidRetry())
                 .flatMap(shouldRun -> shouldRun ? body.apply(this) : Mono.empty())

@@ -109,10 +109,10 @@ public final class SchemaLocator {
             Mono<Void> query = dialect.learnVersion(monitored);
             return OptionalSteps.isNothing(query)
                     ? query
-                    : query.onErrorMap(e -> dialect.translateGuardError(description, Stage.OPEN, e));
+                    : query.onErrorMap(e -> dialect.errors().translateGuardError(description, Stage.OPEN, e));
         }
-        Mono<String> ofSession =
-                dialect.locate(monitored).onErrorMap(e -> dialect.translateGuardError(description, Stage.OPEN, e));
+        Mono<String> ofSession = dialect.locate(monitored)
+                .onErrorMap(e -> dialect.errors().translateGuardError(description, Stage.OPEN, e));
         Mono<String> ofHome =
                 Mono.justOrEmpty(schema).switchIfEmpty(isAmbiguous() ? Mono.empty() : runner.locateHome(description));
         Mono<String> ofPool = ofHome.switchIfEmpty(runner.locate(description));

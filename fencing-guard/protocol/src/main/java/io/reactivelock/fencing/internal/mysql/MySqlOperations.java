@@ -132,7 +132,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
                     .then(truncated)
                     .filter(found -> !found.rows().isEmpty())
                     .flatMap(isCut -> Mono.error(MySqlErrors.resultTooLong(context, null)))
-                    .onErrorMap(e -> dialect.translateGuardError(context, Stage.OPEN, e));
+                    .onErrorMap(e -> dialect.errors().translateGuardError(context, Stage.OPEN, e));
         }
 
         /**
@@ -168,7 +168,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
         return runner.run(
                 dialect.unfenced(description, Isolation.READ_COMMITTED),
                 transaction -> MySqlUpdateRunner.count(transaction.monitored(), delete)
-                        .onErrorMap(e -> dialect.translateGuardError(description, Stage.OPEN, e)));
+                        .onErrorMap(e -> dialect.errors().translateGuardError(description, Stage.OPEN, e)));
     }
 
     /**

@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.call.DatabaseErrors;
 import io.reactivelock.fencing.internal.session.FenceErrors;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.shared.internal.FailureReason;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  */
-public final class PostgresErrors {
+public final class PostgresErrors implements DatabaseErrors {
     /** The message of {@code fencing_guard_stale}. A resource can contain any character. */
     private static final Pattern STALE =
             Pattern.compile("token (\\d+) of resource \"(.*)\" is stale: the highest is (\\d+)", Pattern.DOTALL);
@@ -67,8 +68,9 @@ public final class PostgresErrors {
      * @param error any error
      * @return the guard's exception
      */
+    @Override
     public FencingException ofConnecting(String what, Throwable error) {
-        return own(what, Stage.CONNECT, error) instanceof FencingException translated
+        return translateGuardError(what, Stage.CONNECT, error) instanceof FencingException translated
                 ? translated
                 : failed(what, Kind.TRANSIENT, "no connection: " + error.getMessage() + CHECK_SERVER, error);
     }
@@ -81,8 +83,9 @@ public final class PostgresErrors {
      * @param error any error
      * @return the guard's exception, or the error itself if it did not come from the database
      */
-    public Throwable own(String what, Stage stage, Throwable error) {
-        Throwable translated = ofUser(what, stage, error);
+    @Override
+    public Throwable translateGuardError(String what, Stage stage, Throwable error) {
+        Throwable translated = translateUserError(what, stage, error);
         return translated == error && states.apply(error) != null
                 ? failed(what, Kind.PERMANENT, String.valueOf(error.getMessage()), error)
                 : translated;
@@ -90,7 +93,7 @@ public final class PostgresErrors {
 
     /**
      * Translates the lock timeout of a statement that waits only for a fence, and names the cause. Call it before
-     * {@link #own}.
+     * {@link #translateGuardError}.
      *
      * @param what the description of the operation
      * @param error any error
@@ -107,8 +110,13 @@ public final class PostgresErrors {
                 : error;
     }
 
+    /** Translates any error of the guard's own check, which waits only for a fence and precedes the commit. */
+    Throwable ofCheck(String what, Throwable error) {
+        return translateGuardError(what, Stage.OPEN, ofFence(what, error));
+    }
+
     /**
-     * Translates the lock timeout of {@link PostgresCalls#once}. Call it before {@link #own}.
+     * Translates the lock timeout of {@link PostgresCalls#once}. Call it before {@link #translateGuardError}.
      *
      * @param what the description of the operation
      * @param error any error
@@ -128,7 +136,8 @@ public final class PostgresErrors {
      * @param error any error
      * @return the guard's exception, or the error itself
      */
-    public Throwable ofUser(String what, Stage stage, Throwable error) {
+    @Override
+    public Throwable translateUserError(String what, Stage stage, Throwable error) {
         String state = states.apply(error);
         FencingException translated = state == null ? null : translate(what, stage, state, error);
         return translated == null ? error : translated;
@@ -141,9 +150,28 @@ public final class PostgresErrors {
      * @param error any error
      * @return whether the connection must be closed instead of being returned to a pool
      */
+    @Override
     public boolean isLost(Throwable error) {
         String state = states.apply(error);
         return state != null && isLost(state);
+    }
+
+    @Override
+    public boolean endsConnection(Throwable error) {
+        return isLost(error);
+    }
+
+    /** Returns false: a second BEGIN causes only a warning, which {@link PostgresDialect} detects. */
+    @Override
+    public boolean isForeignTransaction(Throwable error) {
+        return false;
+    }
+
+    @Override
+    public boolean lacksGuard(Throwable error) {
+        String state = states.apply(error);
+        return ("42P01".equals(state) || "42883".equals(state))
+                && String.valueOf(error.getMessage()).contains(OBJECTS);
     }
 
     /**

@@ -69,13 +69,16 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         private Mono<Start> started(Mono<Reply> call) {
             PostgresErrors errors = dialect.errors;
             return call.map(reply -> new Start(reply.isTrue(), (String) reply.value(1)))
-                    .onErrorMap(e -> errors.own(description(), Stage.OPEN, errors.ofOperation(description(), e)));
+                    .onErrorMap(e -> errors.translateGuardError(
+                            description(), Stage.OPEN, errors.ofOperation(description(), e)));
         }
 
         @Override
         public Mono<?> store(MonitoredSession<?> monitored, String result, int maxResult) {
             FenceCall call = OperationCalls.remember(consumer, id, result, maxResult);
-            return monitored.send(call).onErrorMap(e -> dialect.translateGuardError(call.what(), Stage.OPEN, e));
+            return monitored
+                    .send(call)
+                    .onErrorMap(e -> dialect.errors.translateGuardError(call.what(), Stage.OPEN, e));
         }
 
         /**

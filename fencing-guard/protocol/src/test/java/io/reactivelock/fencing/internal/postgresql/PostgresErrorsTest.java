@@ -63,8 +63,8 @@ class PostgresErrorsTest {
     void aProtocolViolationHasAnUnknownOutcomeOnlyAtTheCommit() { // E9
         Throwable error = new IllegalStateException("words");
 
-        assertThat(errors("08P01").ofUser("test", Stage.OPEN, error)).isSameAs(error);
-        assertThat(kind(errors("08P01").own("test", Stage.OPEN, error))).isEqualTo(Kind.PERMANENT);
+        assertThat(errors("08P01").translateUserError("test", Stage.OPEN, error)).isSameAs(error);
+        assertThat(kind(errors("08P01").translateGuardError("test", Stage.OPEN, error))).isEqualTo(Kind.PERMANENT);
         // A proxy reports this state when it loses its server.
         assertThat(kind(Stage.COMMIT, "08P01")).isEqualTo(Kind.UNKNOWN);
     }
@@ -86,8 +86,8 @@ class PostgresErrorsTest {
     void passesOnErrorsOfTheUsersSql(String state) {
         Throwable error = new IllegalStateException("relation \"orders\" does not exist");
 
-        assertThat(errors(state).ofUser("test", Stage.COMMIT, error)).isSameAs(error);
-        assertThat(kind(errors(state).own("test", Stage.COMMIT, error))).isEqualTo(Kind.PERMANENT);
+        assertThat(errors(state).translateUserError("test", Stage.COMMIT, error)).isSameAs(error);
+        assertThat(kind(errors(state).translateGuardError("test", Stage.COMMIT, error))).isEqualTo(Kind.PERMANENT);
     }
 
     @Test
@@ -95,8 +95,8 @@ class PostgresErrorsTest {
         PostgresErrors errors = new PostgresErrors(e -> null);
         Throwable error = new IllegalStateException("work");
 
-        assertThat(errors.own("test", Stage.OPEN, error)).isSameAs(error);
-        assertThat(errors.ofUser("test", Stage.OPEN, error)).isSameAs(error);
+        assertThat(errors.translateGuardError("test", Stage.OPEN, error)).isSameAs(error);
+        assertThat(errors.translateUserError("test", Stage.OPEN, error)).isSameAs(error);
     }
 
     @ParameterizedTest
@@ -104,14 +104,15 @@ class PostgresErrorsTest {
     void aMissingTableOrFunctionPointsToCreateSchema(String state) {
         Throwable error = new IllegalStateException("relation \"fencing_guard\" does not exist");
 
-        assertThat(errors(state).ofUser("test", Stage.COMMIT, error)).hasMessageContaining("createSchema()");
+        assertThat(errors(state).translateUserError("test", Stage.COMMIT, error))
+                .hasMessageContaining("createSchema()");
     }
 
     @Test
     void aStaleTokenIsReadFromTheMessage() { // E1
         Throwable error = new IllegalStateException("token 5 of resource \"a\"b\" is stale: the highest is 9");
 
-        assertThat(errors("FG001").ofUser("test", Stage.OPEN, error))
+        assertThat(errors("FG001").translateUserError("test", Stage.OPEN, error))
                 .isInstanceOf(StaleTokenException.class)
                 .hasMessage("token 5 of resource 'a\"b' is stale: the highest is 9"
                         + "; acquire the lock again, and read the current state before you write");
@@ -147,7 +148,7 @@ class PostgresErrorsTest {
     void aFailureIsTransientOnceItsConnectionIsDiscarded() { // E18
         Throwable error = new IllegalStateException("words");
 
-        assertThat(kind(PostgresErrors.ofDiscarded(errors("25006").own("test", Stage.OPEN, error))))
+        assertThat(kind(PostgresErrors.ofDiscarded(errors("25006").translateGuardError("test", Stage.OPEN, error))))
                 .isEqualTo(Kind.TRANSIENT);
         assertThat(PostgresErrors.ofDiscarded(error)).isSameAs(error);
     }
@@ -164,7 +165,7 @@ class PostgresErrorsTest {
     }
 
     private static Kind kind(Stage stage, String state) {
-        return kind(errors(state).ofUser("test", stage, new IllegalStateException("words")));
+        return kind(errors(state).translateUserError("test", stage, new IllegalStateException("words")));
     }
 
     private static Kind kind(Throwable error) {

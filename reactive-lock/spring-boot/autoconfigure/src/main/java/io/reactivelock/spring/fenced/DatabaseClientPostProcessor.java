@@ -50,7 +50,7 @@ final class DatabaseClientPostProcessor implements BeanPostProcessor {
             return error;
         }
         return switch (sqlState) {
-            case "FG001" -> ERRORS.ofUser("statement", Stage.OPEN, cause(error));
+            case "FG001" -> ERRORS.translateUserError("statement", Stage.OPEN, cause(error));
             case "FG005" -> new UnfencedWriteException(String.valueOf(error.getMessage()), error);
             // lock_not_available: use the same exception as Spring's JDBC support
             case "55P03" -> new CannotAcquireLockException(String.valueOf(error.getMessage()), error);
