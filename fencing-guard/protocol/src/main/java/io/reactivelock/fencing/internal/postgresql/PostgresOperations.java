@@ -76,9 +76,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         @Override
         public Mono<?> store(MonitoredSession<?> monitored, String result, int maxResult) {
             FenceCall call = OperationCalls.remember(consumer, id, result, maxResult);
-            return monitored
-                    .send(call)
-                    .onErrorMap(e -> dialect.errors.translateGuardError(call.what(), Stage.OPEN, e));
+            return monitored.send(call).onErrorMap(e -> dialect.errors.translateGuardError(call.what(), Stage.OPEN, e));
         }
 
         /**

@@ -20,9 +20,8 @@ final class PresentedTokens {
     List<Object> parameters(Object... others) {
         Object resources = entries.stream().map(Map.Entry::getKey).toArray(String[]::new);
         Object tokens = entries.stream().map(entry -> entry.getValue().value()).toArray(Long[]::new);
-        Object holders = entries.stream()
-                .map(entry -> Fences.holder(entry.getValue()))
-                .toArray(String[]::new);
+        Object holders =
+                entries.stream().map(entry -> Fences.holder(entry.getValue())).toArray(String[]::new);
         return Stream.concat(Stream.of(resources, tokens, holders), Arrays.stream(others))
                 .toList();
     }

@@ -63,8 +63,10 @@ class PostgresErrorsTest {
     void aProtocolViolationHasAnUnknownOutcomeOnlyAtTheCommit() { // E9
         Throwable error = new IllegalStateException("words");
 
-        assertThat(errors("08P01").translateUserError("test", Stage.OPEN, error)).isSameAs(error);
-        assertThat(kind(errors("08P01").translateGuardError("test", Stage.OPEN, error))).isEqualTo(Kind.PERMANENT);
+        assertThat(errors("08P01").translateUserError("test", Stage.OPEN, error))
+                .isSameAs(error);
+        assertThat(kind(errors("08P01").translateGuardError("test", Stage.OPEN, error)))
+                .isEqualTo(Kind.PERMANENT);
         // A proxy reports this state when it loses its server.
         assertThat(kind(Stage.COMMIT, "08P01")).isEqualTo(Kind.UNKNOWN);
     }
@@ -86,8 +88,10 @@ class PostgresErrorsTest {
     void passesOnErrorsOfTheUsersSql(String state) {
         Throwable error = new IllegalStateException("relation \"orders\" does not exist");
 
-        assertThat(errors(state).translateUserError("test", Stage.COMMIT, error)).isSameAs(error);
-        assertThat(kind(errors(state).translateGuardError("test", Stage.COMMIT, error))).isEqualTo(Kind.PERMANENT);
+        assertThat(errors(state).translateUserError("test", Stage.COMMIT, error))
+                .isSameAs(error);
+        assertThat(kind(errors(state).translateGuardError("test", Stage.COMMIT, error)))
+                .isEqualTo(Kind.PERMANENT);
     }
 
     @Test
