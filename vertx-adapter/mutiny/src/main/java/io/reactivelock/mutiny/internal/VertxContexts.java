@@ -47,7 +47,7 @@ final class VertxContexts {
                 maps.add(map);
             }
         }
-        return maps;
+        return List.copyOf(maps);
     }
 
     /** Returns a context on the same event loop, with a copy of the local data. */
