@@ -1,9 +1,11 @@
 package io.reactivelock.redis;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.lettuce.core.cluster.SlotHash;
 import io.reactivelock.Holder;
+import io.reactivelock.redis.RenewalNotices.Notice;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Queued;
@@ -13,6 +15,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
@@ -20,8 +23,15 @@ import reactor.core.scheduler.Scheduler;
  * Limits the checks of a client's waiters in a Cluster, where one call cannot check several locks. (F12)
  *
  * <p>In a client with many waiters, the first waiter of each queue is <em>quiet</em>: it stretches its check interval,
- * but still asks at the end of the lease that it found. A renewal that shortens that lease wakes it. So does this class
- * if {@link NodeHeartbeats} finds that the node has failed, or that its messages do not arrive.
+ * and does not ask at the end of the lease that it found. This class wakes it instead:
+ *
+ * <pre>
+ * event                                         | noticed by
+ * ----------------------------------------------+-----------------------------------------------------------
+ * the lease ends                                | the timer; the holder's {@link RenewalNotices} move that end
+ * the holder shortens the lease                 | its renewal
+ * the node fails, or its messages do not arrive | {@link NodeHeartbeats}
+ * </pre>
  *
  * <p>Waiters further back keep their interval. Their checks pass the lock on if the first waiter has died, so Redis
  * needs no sign of life from a quiet waiter: a queue has only one, which costs the others one claim time.
@@ -32,9 +42,6 @@ final class ClusterWaiters {
 
     private static final int MAX_STRETCH = 400;
     private static final Duration LONGEST_TICK = Duration.ofSeconds(1);
-
-    /** Starts the notices that a holder of release 2027-01-09 sends after its renewals. */
-    private static final String RENEWAL_NOTICE = "+";
 
     private final Map<Holder, Waiter> waiters = new ConcurrentHashMap<>();
     private final AtomicInteger pendingAttempts = new AtomicInteger();
@@ -47,24 +54,29 @@ final class ClusterWaiters {
     /** The check interval of the latest queued attempt. */
     private volatile Duration interval = LONGEST_TICK;
 
-    /** A queued waiter, as of its last reply. */
+    /** A queued waiter, as of its last reply. Times without a unit are nanoseconds of the timer. */
     private static final class Waiter {
         final String key;
         final int slot;
+        final long repliedAt;
+        final Duration serverTime;
 
-        /**
-         * The waiter would have asked again by this time of the timer, in nanoseconds. An entry stays behind if a
-         * hand-off overtakes the reply.
-         */
+        /** The waiter would have asked again by this time. An entry stays behind if a hand-off overtakes the reply. */
         final long forgetAt;
 
+        volatile long leaseEnd;
         volatile boolean quiet;
 
-        Waiter(String key, long forgetAt, boolean quiet) {
+        Waiter(String key, long now, Duration serverTime, Duration checkAfter) {
             this.key = key;
             this.slot = SlotHash.getSlot(key);
-            this.forgetAt = forgetAt;
-            this.quiet = quiet;
+            this.repliedAt = now;
+            this.serverTime = serverTime;
+            this.forgetAt = now + 2 * NANOSECONDS.convert(checkAfter);
+        }
+
+        boolean isOverdue(long now) {
+            return now - forgetAt > 0;
         }
     }
 
@@ -101,14 +113,26 @@ final class ClusterWaiters {
         return reply;
     }
 
-    /** Returns the reply for the client. A waiter keeps its usual interval if nothing could wake it. */
+    /** Returns the reply for the client, which would ask again after any remaining time that it is told. */
     private Queued onQueued(AcquireCommand command, Duration checkInterval, int stretch, Queued reply) {
-        boolean quiet = stretch > 1 && reply.checkAfter().compareTo(checkInterval.multipliedBy(stretch)) >= 0;
-        long forgetAt = timer.now(NANOSECONDS) + 2 * NANOSECONDS.convert(reply.checkAfter());
-        waiters.put(command.holder(), new Waiter(locks.batcher.keys.of(command.name()), forgetAt, quiet));
+        Duration remaining = requireNonNull(reply.remaining());
+        Duration serverTime = requireNonNull(reply.serverTime());
+        long now = timer.now(NANOSECONDS);
+        boolean quiet = stretch > 1
+                && reply.checkAfter().compareTo(checkInterval.multipliedBy(stretch)) >= 0
+                && remaining.compareTo(checkInterval.multipliedBy(2)) > 0;
+        Waiter waiter = new Waiter(locks.batcher.keys.of(command.name()), now, serverTime, reply.checkAfter());
+        waiter.leaseEnd = now + remaining.toNanos();
+        waiter.quiet = quiet;
+        waiters.put(command.holder(), waiter);
         interval = checkInterval;
         setAlarm();
-        return quiet && !turns.hasListener() ? new Queued(reply.remaining(), checkInterval, reply.serverTime()) : reply;
+        if (!quiet) {
+            return reply;
+        }
+        return turns.hasListener()
+                ? new Queued(null, reply.checkAfter(), serverTime)
+                : new Queued(remaining, checkInterval, serverTime);
     }
 
     void forget(Holder holder) {
@@ -125,9 +149,25 @@ final class ClusterWaiters {
     boolean onMessage(String message) {
         if (message.startsWith(NodeHeartbeats.MARK)) {
             heartbeats.onEcho(message);
-            return true;
+        } else if (message.startsWith(RenewalNotices.MARK)) {
+            RenewalNotices.parse(message).forEach(this::onRenewed);
+        } else {
+            return false;
         }
-        return message.startsWith(RENEWAL_NOTICE);
+        return true;
+    }
+
+    /**
+     * Dates the renewal by the server's clock, because the holder may have paused before it sent the notice. After a
+     * slot has moved, two clocks are compared, so the lease ends at most a lease time from now.
+     */
+    private void onRenewed(Notice notice) {
+        Waiter waiter = waiters.get(notice.waiter());
+        if (waiter != null && notice.serverTime().compareTo(waiter.serverTime) > 0) {
+            long sinceReply = notice.serverTime().minus(waiter.serverTime).toNanos();
+            long renewedAt = waiter.repliedAt + Math.min(sinceReply, timer.now(NANOSECONDS) - waiter.repliedAt);
+            waiter.leaseEnd = renewedAt + notice.leaseTime().toNanos();
+        }
     }
 
     /** Two heartbeats fit into a check interval, so a silent node is noticed within that time. */
@@ -136,12 +176,15 @@ final class ClusterWaiters {
         alarm.set(half.compareTo(LONGEST_TICK) < 0 ? half : LONGEST_TICK);
     }
 
+    /** Wakes a waiter one interval before the lease ends. Its attempt then learns the exact end. (F2) */
     private void tick() {
         long now = timer.now(NANOSECONDS);
-        waiters.values().removeIf(waiter -> now - waiter.forgetAt > 0);
+        long soon = now + interval.toNanos();
+        waiters.values().removeIf(waiter -> !waiter.quiet && waiter.isOverdue(now));
         if (!waiters.isEmpty()) {
             setAlarm();
             sendHeartbeats();
+            wake(waiter -> soon - waiter.leaseEnd > 0 || waiter.isOverdue(now));
         }
     }
 
@@ -158,9 +201,15 @@ final class ClusterWaiters {
     /** After a failover the slots belong to another node than the one that missed the heartbeat. */
     private void wakeAllOn(String node, String key) {
         String successor = heartbeats.nodeOf(SlotHash.getSlot(key));
-        waiters.forEach((holder, waiter) -> {
+        wake(waiter -> {
             String current = heartbeats.nodeOf(waiter.slot);
-            if (waiter.quiet && (current.equals(node) || current.equals(successor))) {
+            return current.equals(node) || current.equals(successor);
+        });
+    }
+
+    private void wake(Predicate<Waiter> isDue) {
+        waiters.forEach((holder, waiter) -> {
+            if (waiter.quiet && isDue.test(waiter)) {
                 waiter.quiet = false;
                 turns.add(holder);
             }

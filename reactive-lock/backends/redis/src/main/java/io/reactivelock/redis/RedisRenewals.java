@@ -30,6 +30,7 @@ final class RedisRenewals {
     private final MasterCheck master;
     private final EvictionPolicy eviction;
     private final LazyConnection<?> source;
+    private final RenewalNotices notices;
 
     RedisRenewals(RedisScript script, ScriptKeys keys, RedisConnections connections) {
         this.script = script;
@@ -37,6 +38,7 @@ final class RedisRenewals {
         this.master = connections.renewalsMaster;
         this.eviction = connections.eviction;
         this.source = connections.renewals;
+        this.notices = new RenewalNotices(source, connections.timer);
     }
 
     /** Sends all calls at once, so that a silent node delays only its own leases. */
@@ -81,6 +83,7 @@ final class RedisRenewals {
         Mono<String> sent = chosen.run(connection, declared, values, () -> lostReply.set(true))
                 .map(reply -> UnsentMessages.forward(connection, reply));
         return source.watch(connection, sent.flatMap(master::confirm))
+                .doOnNext(reply -> notices.collect(declared.get(0), reply))
                 .flatMapMany(reply -> Flux.range(0, call.size()).map(i -> result(call.get(i), reply.charAt(i) == '1')))
                 // While a slot moves, a node rejects keys that are on two nodes, but it redirects a single key.
                 .onErrorResume(

@@ -9,7 +9,7 @@
 --
 -- A waiter's details in queue.lua: "<claim time> <retention> <token floor> <token count> <channel> <1 if its client
 -- sends heartbeats, 2 if it is quiet, else 0> <nothing after a 1, else 0; earlier releases store a node>".
--- A quiet waiter is the first of its queue in a Cluster. It checks rarely, so renew.lua reports an earlier end to it.
+-- A quiet waiter is the first of its queue in a Cluster. It checks rarely, and renew.lua reports renewals to it.
 --
 -- Heartbeats need a server without shards, and three more kinds of keys:
 --   <prefix>:watched       a sorted set of contended locks, by the end of their lease in µs. A waiter knows the end of

@@ -24,6 +24,7 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.AttemptResult.Queued;
 import io.reactivelock.spi.Renewal;
+import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.testservers.RedisCluster;
 import java.time.Duration;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -44,6 +46,7 @@ import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** On a Cluster: a client has so many waiters that the first of each queue is quiet. */
@@ -68,6 +71,7 @@ class RedisClusterWaitersTest {
     private final Holder owner = holder();
     private final Holder waiter = holder();
     private final Queue<WaitSignal> signals = new ConcurrentLinkedQueue<>();
+    private final CompletableFuture<WaitSignal> turn = new CompletableFuture<>();
     private final Disposable.Composite running = Disposables.composite();
     private RedisLockBackend holding;
     private RedisLockBackend waiting;
@@ -102,15 +106,15 @@ class RedisClusterWaitersTest {
         holding.close().then(waiting.close()).block(PATIENCE);
     }
 
-    /** The waiters' time is virtual, and moves only when each reply has arrived. */
+    /** The waiters' time is virtual, and moves only when each reply and each notice has arrived. */
     @Test
-    @DisplayName("F12: idle waiters make at most 100 attempts per check interval while the leases last")
+    @DisplayName("F12: idle waiters make at most 100 attempts per check interval, over more than a lease time")
     void costsFewCalls() {
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         SteppedClusterQueue queue = new SteppedClusterQueue(client, prefix, time);
         LockClient locks = LockClient.create(
                 queue.backend(), LockClientOptions.defaults().scheduler(time).backOff(CHECK, RARELY));
-        Duration leaseTime = Duration.ofDays(1);
+        Duration leaseTime = RARELY.multipliedBy(4);
         List<String> names = IntStream.range(0, 1_000).mapToObj(i -> "idle" + i).toList();
         get(Flux.fromIterable(names)
                 .flatMap(name -> holding.tryAcquire(command(name, owner, leaseTime)))
@@ -126,6 +130,14 @@ class RedisClusterWaitersTest {
             time.advanceTimeBy(RARELY);
             queue.awaitReplies();
             calls.add(queue.attempts() - before);
+            // The server's clock has hardly moved, so the lease time also covers the virtual time that has passed.
+            Duration renewed = leaseTime.plus(RARELY.multipliedBy(round));
+            queue.awaitNoticesOf(() -> assertThat(get(holding.renew(names.stream()
+                                    .map(name -> new Renewal(name, owner, renewed))
+                                    .toList())
+                            .collectList()))
+                    .hasSameSizeAs(names)
+                    .hasOnlyElementsOfType(RenewalResult.Renewed.class));
         }
         locks.close().block(PATIENCE);
 
@@ -180,9 +192,47 @@ class RedisClusterWaitersTest {
     }
 
     @Test
-    @DisplayName("F2: a quiet waiter learns the end of the lease, at which its client asks again")
-    void learnsTheEndOfTheLease() {
-        assertThat(waitQuietly(RARELY).remaining()).isBetween(LONG.minus(PATIENCE), LONG);
+    @DisplayName("F2: a quiet waiter is woken when the lease of a dead holder ends, also after its slot has moved")
+    void noticesADeadHolder() {
+        addManyWaiters();
+        listen();
+        String name = awaitQuietBehindAShortLease();
+        int slot = SlotHash.getSlot(name);
+        cluster.moveSlot(slot, (cluster.nodeOf(slot) + 1) % 3);
+
+        awaitTurn();
+
+        waitUntil("it has the lock", () -> get(waiting.enqueue(command(name, waiter, LONG), CHECK)) instanceof Granted);
+    }
+
+    @Test
+    @DisplayName("G6: the end of a lease wakes a quiet waiter while the application fills the shared pool")
+    void ignoresAFullPool() {
+        addManyWaiters();
+        listen();
+        awaitQuietBehindAShortLease();
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        for (int i = 0; i < Schedulers.DEFAULT_POOL_SIZE; i++) {
+            Schedulers.parallel().schedule(done::join);
+        }
+
+        try {
+            assertThat(turn).succeedsWithin(PATIENCE);
+        } finally {
+            done.complete(null);
+        }
+    }
+
+    /** Starts again if the machine was so slow that too little of the lease was left. */
+    private String awaitQuietBehindAShortLease() {
+        return get(Mono.defer(() -> {
+                    String name = UUID.randomUUID().toString();
+                    return holding.tryAcquire(command(name, owner, Duration.ofMillis(2_500)))
+                            .then(waiting.enqueue(command(name, waiter, LONG), CHECK))
+                            .filter(reply -> reply instanceof Queued queued && queued.remaining() == null)
+                            .map(quiet -> name);
+                })
+                .repeatWhenEmpty(again -> again));
     }
 
     @Test
@@ -211,13 +261,11 @@ class RedisClusterWaitersTest {
         }
     }
 
-    private Queued waitQuietly(Duration interval) {
+    private void waitQuietly(Duration interval) {
         addManyWaiters();
         listen();
         take("a", LONG);
-        Queued reply = enqueue("a", waiter, interval);
-        assertThat(reply.checkAfter()).isEqualTo(interval.multipliedBy(2));
-        return reply;
+        assertThat(enqueue("a", waiter, interval).remaining()).isNull();
     }
 
     /** These waiters are not quiet, because the client does not listen yet. */
@@ -229,7 +277,12 @@ class RedisClusterWaitersTest {
     }
 
     private void listen() {
-        running.add(waiting.signals().subscribe(signals::add));
+        running.add(waiting.signals().subscribe(signal -> {
+            signals.add(signal);
+            if (signal.equals(new WaitSignal.Turn(waiter))) {
+                turn.complete(signal);
+            }
+        }));
         waitUntil("it listens", () -> signals.contains(new WaitSignal.Recheck()));
     }
 

@@ -11,6 +11,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -21,8 +22,8 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
- * The wait queue of a backend for a Cluster, on virtual time. A test waits for the replies of one step before it moves
- * the time, so a slow machine wakes no waiter.
+ * The wait queue of a backend for a Cluster, on virtual time. A test waits for the replies and notices of one step
+ * before it moves the time, so a slow machine wakes no waiter.
  */
 final class SteppedClusterQueue implements WaitQueue {
     private final RedisClusterClient client;
@@ -32,7 +33,8 @@ final class SteppedClusterQueue implements WaitQueue {
     private final RedisSignals signals;
     private final AtomicInteger attempts = new AtomicInteger();
     private final AtomicInteger unanswered = new AtomicInteger();
-    private final Set<Holder> answered = ConcurrentHashMap.newKeySet();
+    private final Map<Holder, Boolean> isQuiet = new ConcurrentHashMap<>();
+    private final Set<Holder> noticed = ConcurrentHashMap.newKeySet();
     private volatile boolean listens;
 
     SteppedClusterQueue(RedisClusterClient client, String prefix, VirtualTimeScheduler time) {
@@ -44,8 +46,7 @@ final class SteppedClusterQueue implements WaitQueue {
         NodeHeartbeats heartbeats =
                 new NodeHeartbeats(connections.renewals, locks.channel, VirtualTimeScheduler.create());
         waiters = new ClusterWaiters(locks, heartbeats, turns, time);
-        signals =
-                new RedisSignals(Objects.requireNonNull(connections.pubSub), locks.channel, turns, waiters::onMessage);
+        signals = new RedisSignals(Objects.requireNonNull(connections.pubSub), locks.channel, turns, this::onMessage);
     }
 
     /** Returns a backend for a client that only waits. Closing it closes this queue. */
@@ -63,10 +64,19 @@ final class SteppedClusterQueue implements WaitQueue {
         };
     }
 
+    private boolean onMessage(String message) {
+        boolean isHandled = waiters.onMessage(message);
+        if (message.startsWith(RenewalNotices.MARK)) {
+            RenewalNotices.parse(message).forEach(notice -> noticed.add(notice.waiter()));
+        }
+        return isHandled;
+    }
+
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
         return waiters.enqueue(command, checkInterval)
-                .doOnNext(reply -> answered.add(command.holder()))
+                .doOnNext(reply -> isQuiet.put(
+                        command.holder(), reply instanceof AttemptResult.Queued queued && queued.remaining() == null))
                 .doFirst(attempts::incrementAndGet)
                 .doFirst(unanswered::incrementAndGet)
                 .doFinally(end -> unanswered.decrementAndGet());
@@ -88,11 +98,22 @@ final class SteppedClusterQueue implements WaitQueue {
     }
 
     void awaitWaiters(int count) {
-        waitUntil("the client listens, and its waiters are queued", () -> listens && answered.size() == count);
+        waitUntil("the client listens, and its waiters are queued", () -> listens && isQuiet.size() == count);
         awaitReplies();
     }
 
     void awaitReplies() {
         waitUntil("each attempt has its reply", () -> unanswered.get() == 0);
+    }
+
+    /** Runs the renewals of the awaited leases, and waits until each quiet waiter has heard of them. */
+    void awaitNoticesOf(Runnable renewals) {
+        noticed.clear();
+        Map<Holder, Boolean> before = Map.copyOf(isQuiet);
+        renewals.run();
+        waitUntil(
+                "each quiet waiter has its notice",
+                () -> before.entrySet().stream()
+                        .allMatch(waiter -> !waiter.getValue() || noticed.contains(waiter.getKey())));
     }
 }
