@@ -113,7 +113,7 @@ final class EtcdQueue {
         if (state.placeOf(holder) > 0) {
             awaitTurn(state, holder);
         } else if (forget(holder) && state.isHeldBy(holder)) {
-            signals.emit(new WaitSignal.Turn(holder));
+            signals.emit(new WaitSignal.HandOff(holder));
         }
     }
 

@@ -33,7 +33,7 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.AttemptResult.Queued;
 import io.reactivelock.spi.LockBackend;
-import io.reactivelock.spi.WaitSignal.Turn;
+import io.reactivelock.spi.WaitSignal.HandOff;
 import io.reactivelock.testservers.EtcdExtension;
 import io.reactivelock.testservers.NetworkFaultContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -262,7 +262,7 @@ class EtcdFaultTest implements NetworkFaultContract {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("F6: a turn and a loss that happen while the connection is broken are signalled afterwards")
+    @DisplayName("F6: a hand-off and a loss that happen while the connection is broken are signalled afterwards")
     void deliversMissedSignalsAfterAReconnect(Cut cut) {
         String name = name();
         String lost = name();
@@ -271,10 +271,12 @@ class EtcdFaultTest implements NetworkFaultContract {
         Holder loser = holder();
         get(fixture.backend.tryAcquire(command(name, first)));
         get(backend.tryAcquire(command(lost, loser)));
-        Sinks.One<Holder> turnSignal = Sinks.one();
+        Sinks.One<Holder> handOffSignal = Sinks.one();
         Sinks.One<Holder> lossSignal = Sinks.one();
         Disposable signals = Flux.merge(
-                        backend.signals().ofType(Turn.class).doOnNext(turn -> turnSignal.tryEmitValue(turn.holder())),
+                        backend.signals()
+                                .ofType(HandOff.class)
+                                .doOnNext(handOff -> handOffSignal.tryEmitValue(handOff.holder())),
                         backend.lossSignals().orElseThrow().losses().doOnNext(lossSignal::tryEmitValue))
                 .subscribe();
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Queued.class);
@@ -285,7 +287,7 @@ class EtcdFaultTest implements NetworkFaultContract {
         fixture.endLease(lost);
         proxy.heal();
 
-        assertThat(get(turnSignal.asMono())).isEqualTo(waiter);
+        assertThat(get(handOffSignal.asMono())).isEqualTo(waiter);
         assertThat(get(lossSignal.asMono())).isEqualTo(loser);
         signals.dispose();
     }
