@@ -5,6 +5,8 @@ import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.operate.page.LockPageServer;
 import io.reactivelock.redis.RedisLockBackend;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.util.List;
 
 class Main {
     public static void main(String[] arguments) throws Exception {

@@ -308,7 +308,7 @@ class HouseRulesTest {
         needsNone(kit, "io.lettuce..", "io.r2dbc..", "java.sql..", "org.testcontainers..");
         String[] frameworks = {"org.junit..", "org.assertj..", "reactor.test.."};
         needsNone(
-                kit.that(notNamed(".*(Contract|Replies|Extension|Scene|TurnRecorder|LockSubjectSource).*")),
+                kit.that(notNamed(".*(Contract|Contender|Replies|Extension|Scene|TurnRecorder|LockSubjectSource).*")),
                 frameworks);
         needsNone(servers.that(notNamed(".*(Extension|Contract)")), frameworks);
         needsNone(

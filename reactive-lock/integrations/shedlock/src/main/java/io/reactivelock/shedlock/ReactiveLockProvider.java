@@ -57,8 +57,8 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
     }
 
     /**
-     * Returns the lease of the innermost job on this thread, even after its loss. Like ShedLock's {@code LockAssert},
-     * it works only on the thread that took the lock. Pass the lease to other threads yourself.
+     * Returns the lease of the innermost job on this thread, even after its loss. It also works in a task that
+     * {@link HeldLock#propagating} runs. Pass the lease to other threads yourself.
      *
      * <p>ShedLock does not call the provider for a job whose lock the thread already holds. A job that can be called
      * inside other jobs therefore uses {@link HeldLock#current(String)}.
