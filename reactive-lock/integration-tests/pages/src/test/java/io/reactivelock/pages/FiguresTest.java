@@ -65,7 +65,7 @@ class FiguresTest {
                 .filter(cells -> cells.contains(label))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("The table under " + heading + " has no row " + label));
-        return Stream.of("16 items", "new names", "16 on one item")
+        return Stream.of("16 items", "new names", "4 clients on one item")
                 .map(rows.get(0)::indexOf)
                 .map(row::get)
                 .toList();
