@@ -17,7 +17,7 @@ record LockScripts(RedisScript lock, RedisScript renew) {
         if (legacyKeyPrefix == null) {
             return CURRENT;
         }
-        String prefix = "local LEGACY_PREFIX = '" + legacyKeyPrefix + "'\n";
+        String prefix = declareLegacyPrefix(legacyKeyPrefix);
         return new LockScripts(
                 RedisScript.of(prefix
                         + function("lock(KEYS, ARGV)", "lock.lua")
@@ -26,6 +26,10 @@ record LockScripts(RedisScript lock, RedisScript renew) {
                 RedisScript.of(prefix
                         + function("current(KEYS, ARGV)", "renew.lua")
                         + RedisScript.source("bridge-renew.lua")));
+    }
+
+    static String declareLegacyPrefix(String legacyKeyPrefix) {
+        return "local LEGACY_PREFIX = '" + legacyKeyPrefix + "'\n";
     }
 
     private static String function(String signature, String resource) {

@@ -19,6 +19,8 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -28,8 +30,8 @@ import reactor.core.publisher.Mono;
  * connection for commands, so renewals never queue behind it. (O2)
  */
 final class RedisDirectory implements LockDirectory, LockListing {
-    private static final RedisScript LOCKS = script("directory-lock.lua");
-    private static final RedisScript PERMITS = script("directory-permits.lua");
+    private static final RedisScript LOCKS = script("", "directory-lock.lua");
+    private static final RedisScript PERMITS = script("", "directory-permits.lua");
     private static final Template<String> INSPECT = Template.of("inspect", RedisDirectory::description);
     private static final Template<String> LIST = Template.of("list", RedisDirectory::description);
     private static final Pattern REPLICATION_ID = Pattern.compile("master_replid:\\w+");
@@ -42,15 +44,29 @@ final class RedisDirectory implements LockDirectory, LockListing {
     private final KeyScan scan;
     private final KeyScan scanWithCopies;
 
-    RedisDirectory(RedisConnections connections, ScriptKeys keys) {
+    private RedisDirectory(RedisConnections connections, ScriptKeys keys, RedisScript script) {
         this.connections = connections;
-        this.batcher = connections.newBatcher(keys, keys.arePermits() ? PERMITS : LOCKS);
+        this.batcher = connections.newBatcher(keys, script);
         this.scan = new KeyScan(keys.patterns(false));
         this.scanWithCopies = new KeyScan(keys.patterns(true));
     }
 
-    private static RedisScript script(String format) {
-        return RedisScript.of("local function FORMAT(...)\n" + RedisScript.source(format) + "\nend\n"
+    static RedisDirectory ofLocks(RedisConnections connections, ScriptKeys keys, @Nullable String legacyPrefix) {
+        RedisScript script = legacyPrefix == null
+                ? LOCKS
+                : script(LockScripts.declareLegacyPrefix(legacyPrefix), "directory-lock.lua", "directory-legacy.lua");
+        return new RedisDirectory(connections, keys, script);
+    }
+
+    static RedisDirectory ofPermits(RedisConnections connections, ScriptKeys keys) {
+        return new RedisDirectory(connections, keys, PERMITS);
+    }
+
+    private static RedisScript script(String constants, String... formats) {
+        return RedisScript.of(constants
+                + Stream.of(formats)
+                        .map(file -> "function(...)\n" + RedisScript.source(file) + "\nend")
+                        .collect(Collectors.joining(", ", "local FORMATS = {", "}\n"))
                 + RedisScript.source("directory.lua"));
     }
 

@@ -274,7 +274,7 @@ public final class RedisLockBackend extends DelegatingLockBackend implements Wai
      *
      * <p>One script call changes both formats atomically, and its fencing token exceeds the last token of each. Waiters
      * check their place instead of sending heartbeats. The Redis user needs access to the keys and channels of both
-     * prefixes. The operators' tools see and change only the current format.
+     * prefixes.
      *
      * @param value the key prefix of the old clients, by default {@code reactive-lock}
      * @return a changed copy

@@ -40,7 +40,7 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
         this.renewals = new CommandBatcher(
                 connections.renewals, connections.renewalsMaster, connections.eviction, batcher.keys, SCRIPT, timer);
         this.ping = ping;
-        this.directory = new RedisDirectory(connections, batcher.keys);
+        this.directory = RedisDirectory.ofPermits(connections, batcher.keys);
         LocalTurns turns = new LocalTurns();
         this.lines = new PermitLines(turns, timer);
         this.signals = connections.pubSub == null

@@ -85,8 +85,14 @@ final class ScriptKeys {
 
     /** Returns the kinds of keys of which a held or awaited name has at least one. */
     List<KeyPattern> patterns(boolean withCopies) {
-        KeyPattern own = new KeyPattern(prefix, suffix);
-        return withCopies ? List.of(own, new KeyPattern(prefix, suffix + COPY)) : List.of(own);
+        List<KeyPattern> patterns = new ArrayList<>(List.of(new KeyPattern(prefix, suffix)));
+        if (legacyPrefix != null) {
+            patterns.addAll(List.of(new KeyPattern(legacyPrefix, ":lock"), new KeyPattern(legacyPrefix, ":wait")));
+        }
+        if (withCopies) {
+            patterns.add(new KeyPattern(prefix, suffix + COPY));
+        }
+        return patterns;
     }
 
     /** Returns the key of a name's lock or permits. */

@@ -16,7 +16,7 @@ return function(key)
   elseif rest == '' then
     return nil
   end
-  local lock = {limit = 1, holds = {}, queue = sub(rest, -1) == '+' and key .. ':wait'}
+  local lock = {limit = 1, holds = {}, queue = sub(rest, -1) == '+' and key .. ':wait', binary_queue = true}
   if rest == '+' then
     return lock
   end
@@ -35,7 +35,7 @@ return function(key)
   -- The holder may have released an earlier grant. Its memory must not answer this grant's release. (C2)
   function lock.replace(_, successor)
     local memory = released_by == sub(holder, 1, 3) and NO_HOLDER or released_by
-    tools.overwrite(key, token .. '-' .. memory .. tools.bytes(successor) .. sub(rest, 17))
+    tools.overwrite(key, token .. '-' .. memory .. tools.bytes(successor) .. sub(rest, 17), key .. ':wait')
   end
 
   function lock.release()

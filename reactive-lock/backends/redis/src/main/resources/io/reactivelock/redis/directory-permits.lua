@@ -30,7 +30,7 @@ local function read(key, value)
     end
     holds[#holds + 1], from = new_hold(holder, lease_end, count, token, from, to), to
   end
-  return limit and {limit = limit, holds = holds, queue = mark == '1' and key .. ':wait'}, memory
+  return limit and {limit = limit, holds = holds, queue = mark == '1' and key .. ':wait', binary_queue = true}, memory
 end
 
 return function(key)
@@ -50,7 +50,7 @@ return function(key)
   function lock.replace(hold, successor)
     local holder, released_by = tools.bytes(hold.holder), sub(value, memory, leases - 1)
     tools.overwrite(key, sub(value, 1, memory - 1) .. (released_by == holder and NO_HOLDER or released_by)
-      .. sub(value, leases, hold.from - 1) .. tools.bytes(successor) .. sub(value, hold.from + 16))
+      .. sub(value, leases, hold.from - 1) .. tools.bytes(successor) .. sub(value, hold.from + 16), key .. ':wait')
     if lock.queue then
       redis.pcall('HDEL', key .. ':waiters', holder) -- the entry of its hand-off
     end

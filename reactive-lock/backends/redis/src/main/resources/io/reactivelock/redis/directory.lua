@@ -15,11 +15,11 @@
 --          0                  any other result
 --          -<code> <text>     failed
 --
--- RedisDirectory provides FORMAT, the file for locks or for permits. It returns a function that opens a key.
--- The result is false for a foreign value, nil for a plain free lock, or a table:
+-- RedisDirectory provides FORMATS, the files for the backend's key formats. Each file returns a function that opens a
+-- key. The result is false for a foreign value, nil for a plain free lock, or a table:
 --   limit, holds            a hold has holder, permits, first_token, last_token and remaining, which is 0 or less once
 --                           its lease has ended
---   queue                   the key of the queue while there are waiters
+--   queue, binary_queue     the key of the queue while there are waiters, and whether its holders are bytes
 --   replace(hold, holder)   gives a hold to another holder
 --   release(hold)           runs the ordinary release of a hold
 
@@ -30,7 +30,7 @@ local now = call('TIME')
 local time = now[1] .. string.sub('00000' .. now[2], -6)
 local queue = loadfile('queue.lua')(time)
 
-local tools = {add = queue.add, hex = queue.hex, overwrite = queue.overwrite}
+local tools = {add = queue.add, hex = queue.hex}
 
 function tools.bytes(hex)
   return (string.gsub(hex, '..', function(digits) return string.char(tonumber(digits, 16)) end))
@@ -47,7 +47,18 @@ function tools.get(key)
   return false
 end
 
-local open = FORMAT(time, tools)
+-- Replaces a value and keeps its expiry, also on a server that is out of memory; queue.lua explains the ZREM.
+function tools.overwrite(key, value, queue_key)
+  if try('SET', key, value, 'KEEPTTL').err then
+    try('ZREM', queue_key, '')
+    call('SET', key, value, 'KEEPTTL')
+  end
+end
+
+local openers = {}
+for i, file in ipairs(FORMATS) do
+  openers[i] = file(time, tools)
+end
 
 -- A token is the server time of its grant, unless it had to exceed a later one. It is then ahead of the clock.
 local function age(token)
@@ -64,42 +75,54 @@ local function add_holds(words, lock)
 end
 
 -- Adds the first waiters, and returns the length of the queue. A foreign value counts as an empty queue.
-local function add_waiters(words, lock)
+local function add_waiters(words, lock, room)
   local length = try('ZCARD', lock.queue)
   if type(length) == 'table' then
     return string.find(length.err, 'WRONGTYPE', 1, true) and 0 or error(length.err, 0)
   end
-  local first = call('ZRANGEBYSCORE', lock.queue, '-inf', '+inf', 'WITHSCORES', 'LIMIT', 0, SHOWN_WAITERS)
+  local first = call('ZRANGEBYSCORE', lock.queue, '-inf', '+inf', 'WITHSCORES', 'LIMIT', 0, math.max(0, room))
   for i = 1, #first, 2 do
-    if #first[i] == 16 then
-      words[#words + 1] = format('w%s,%.0f', queue.hex(first[i]), math.min(math.max(0, time - first[i + 1]), time))
+    local holder = lock.binary_queue and queue.hex(first[i]) or first[i]
+    if #holder == 32 and not string.find(holder, '%X') then
+      words[#words + 1] = format('w%s,%.0f', holder, math.min(math.max(0, time - first[i + 1]), time))
     end
   end
   return length
 end
 
+-- A bridge keeps the legacy lock while it waits for the current one. So the first format with a hold names the real
+-- holder, and its waiters are the next ones.
 local function describe(key, is_strict)
-  local lock = open(key)
-  if lock == false and is_strict then
-    error('FOREIGNKEY the key is not of a lock', 0)
-  elseif not lock then
-    return '0'
+  local words, has_holder, limit, waiting = nil, false, nil, 0
+  for _, open in ipairs(openers) do
+    local lock = open(key)
+    if lock == false and is_strict then
+      error('FOREIGNKEY the key is not of a lock', 0)
+    elseif lock then
+      words, limit = words or {''}, lock.limit
+      if not has_holder then
+        local before = #words
+        add_holds(words, lock)
+        has_holder = #words > before
+      end
+      waiting = waiting + (lock.queue and add_waiters(words, lock, SHOWN_WAITERS - waiting) or 0)
+    end
   end
-  local words = {''}
-  add_holds(words, lock)
-  local waiting = lock.queue and add_waiters(words, lock) or 0
-  return (#words > 1 or waiting > 0) and lock.limit .. ' ' .. waiting .. table.concat(words, ' ') or '0'
+  return (has_holder or waiting > 0) and limit .. ' ' .. waiting .. table.concat(words, ' ') or '0'
 end
 
 -- An ended lease is taken from its holder too: a late renewal could revive it.
 local function change(key, action, holder, stand_in, token)
-  local lock, reply = open(key), '0'
-  for _, hold in ipairs(lock and lock.holds or {}) do
-    if hold.last_token == token and action == 'release' and hold.holder == stand_in then
-      lock.release(hold)
-    elseif hold.last_token == token and action == 'revoke' and (hold.holder == holder or hold.holder == stand_in) then
-      lock.replace(hold, stand_in)
-      reply = hold.remaining > 0 and '1' or reply
+  local reply = '0'
+  for _, open in ipairs(openers) do
+    local lock = open(key)
+    for _, hold in ipairs(lock and lock.holds or {}) do
+      if hold.last_token == token and action == 'release' and hold.holder == stand_in then
+        lock.release(hold)
+      elseif hold.last_token == token and action == 'revoke' and (hold.holder == holder or hold.holder == stand_in) then
+        lock.replace(hold, stand_in)
+        reply = hold.remaining > 0 and '1' or reply
+      end
     end
   end
   return reply

@@ -41,7 +41,7 @@ class RedisBridgeContractTest {
     }
 
     @Nested
-    class Backend implements WaitQueueContract {
+    class Backend implements WaitQueueContract, RedisDirectoryContract {
         @Override
         public LockBackend backend() {
             return bridge;

@@ -95,4 +95,19 @@ class RedisClusterDirectoryTest {
             return PermitLocks.of(newBackend());
         }
     }
+
+    @Nested
+    class Bridge implements RedisDirectoryContract {
+        private final RedisLockBackend bridge = backend.keyPrefix("new").legacyKeyPrefix("old");
+
+        @Override
+        public LockBackend backend() {
+            return bridge;
+        }
+
+        @Override
+        public LockBackend another() {
+            return newBackend().keyPrefix("new").legacyKeyPrefix("old");
+        }
+    }
 }

@@ -132,7 +132,6 @@ class RedisDeclaredKeysTest {
         backend.ping().then(queue.leave(name, holders.get(4))).block(PATIENCE);
         assertRenews(backend, List.of(renewal(name, holders.get(0))));
         assertThat(get(backend.release(name, holders.get(0)))).isTrue();
-        get(queue.enqueue(new AcquireCommand(name, holders.get(1), LONG, 0, 1, permits), LONG));
         LockDirectory directory = backend.directory().orElseThrow();
         assertThat(pass(backend, name)).contains(name);
         ListedHold hold = hold(directory, name);

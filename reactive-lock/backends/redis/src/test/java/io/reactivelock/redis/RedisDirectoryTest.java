@@ -10,6 +10,7 @@ import static io.reactivelock.redis.RedisFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lettuce.core.SetArgs;
 import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
@@ -242,18 +243,41 @@ class RedisDirectoryTest {
     }
 
     @Test
+    @DisplayName("O2, O3: a bridge lists and revokes the lock of a first-release client")
+    void revokesTheLockOfALegacyClient() {
+        RedisLockBackend bridge = bridge();
+        LockDirectory directory = bridge.directory().orElseThrow();
+        String stem = fixture.prefix + "-old:{a}";
+        Holder old = holder();
+        fixture.redis().set(stem + ":lock", old + ":1000:5:channel", SetArgs.Builder.px(LONG.toMillis()));
+        fixture.redis().set(stem + ":token", "1004", SetArgs.Builder.px(LONG.toMillis()));
+        Holder waiter = holder();
+        assertThat(get(bridge.enqueue(lasting("a", waiter), LONG))).isInstanceOf(Queued.class);
+
+        assertThat(pass(bridge, "")).containsExactly("a");
+        ListedHold hold = hold(directory, "a");
+        assertThat(hold.holder()).isEqualTo(old);
+        assertThat(hold.token()).isEqualTo(1004);
+        assertThat(get(directory.revoke("a", hold))).isTrue();
+        assertThat(fixture.redis().get(stem + ":lock")).isEqualTo(hold.standIn() + ":1000:5:channel");
+
+        directory.release("a", hold).block(PATIENCE);
+        assertThat(fixture.redis().get(stem + ":lock")).startsWith(waiter.toString());
+    }
+
+    @Test
     @DisplayName("O1: a bridge that has only the legacy lock is a waiter, not the holder")
     void listsABridgeWithOnlyTheLegacyLockAsAWaiter() {
         RedisLockBackend bridge = bridge();
         Holder owner = holder();
-        Holder waiter = holder();
+        List<Holder> waiters = List.of(holder(), holder());
         get(fixture.backend.tryAcquire(lasting("a", owner)));
-        get(bridge.enqueue(lasting("a", waiter), LONG));
+        waiters.forEach(waiter -> get(bridge.enqueue(lasting("a", waiter), LONG)));
 
         ListedLock lock = get(bridge.directory().orElseThrow().inspect("a"));
 
         assertThat(lock.holds()).extracting(ListedHold::holder).containsExactly(owner);
-        assertThat(lock.firstWaiters()).extracting(ListedWaiter::holder).containsExactly(waiter);
+        assertThat(lock.firstWaiters()).extracting(ListedWaiter::holder).isEqualTo(waiters);
     }
 
     private RedisLockBackend bridge() {

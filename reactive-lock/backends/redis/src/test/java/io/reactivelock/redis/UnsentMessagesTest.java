@@ -85,9 +85,6 @@ class UnsentMessagesTest {
 
         assertThat(get(backend.release("a", holders.get(0)))).isTrue();
         assertThat(get(turns(signals).next())).isEqualTo(holders.get(1));
-        if (kind.equals("bridge")) {
-            return; // an operator's release leaves the legacy key
-        }
 
         get(queue.enqueue(command("a", holders.get(1)), CHECK));
         LockDirectory directory = backend.directory().orElseThrow();
