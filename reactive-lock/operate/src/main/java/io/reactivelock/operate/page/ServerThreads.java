@@ -2,9 +2,9 @@ package io.reactivelock.operate.page;
 
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -19,27 +19,52 @@ final class ServerThreads implements Executor {
 
     private final Duration limit;
     private final ThreadPoolExecutor pool;
+    private final ScheduledThreadPoolExecutor timer;
 
     ServerThreads(int size, Duration limit) {
         this.limit = limit;
-        ThreadFactory threads = Thread.ofPlatform().name(NAME).daemon().factory();
+        ThreadFactory threads = task -> {
+            Thread thread = new Thread(task, NAME);
+            thread.setDaemon(true);
+            return thread;
+        };
         pool = new ThreadPoolExecutor(size, size, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(QUEUED), threads);
         pool.allowCoreThreadTimeOut(true);
+        timer = new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
+        timer.setRemoveOnCancelPolicy(true);
     }
 
     @Override
     public void execute(Runnable task) {
-        pool.execute(() -> runLimited(task));
-    }
-
-    /** Cancelling a finished future does nothing, so a late deadline cannot hit the thread's next task. */
-    private void runLimited(Runnable task) {
-        FutureTask<Boolean> request = new FutureTask<>(task, true);
-        CompletableFuture.delayedExecutor(limit.toNanos(), TimeUnit.NANOSECONDS).execute(() -> request.cancel(true));
-        request.run();
+        pool.execute(() -> new Limited().run(task));
     }
 
     void close() {
         pool.shutdownNow();
+        timer.shutdownNow();
+    }
+
+    /** One task on its thread. The monitor keeps a late interrupt from hitting the thread's next task. */
+    private final class Limited {
+        private final Thread thread = Thread.currentThread();
+        private boolean ended;
+
+        void run(Runnable task) {
+            Future<?> deadline = timer.schedule(this::interrupt, limit.toNanos(), TimeUnit.NANOSECONDS);
+            try {
+                task.run();
+            } finally {
+                deadline.cancel(false);
+                synchronized (this) {
+                    ended = true;
+                }
+            }
+        }
+
+        private synchronized void interrupt() {
+            if (!ended) {
+                thread.interrupt();
+            }
+        }
     }
 }
