@@ -113,7 +113,8 @@ final class EtcdQueue {
         if (state.placeOf(holder) > 0) {
             awaitTurn(state, holder);
         } else if (forget(holder) && state.isHeldBy(holder)) {
-            signals.emit(new WaitSignal.HandOff(holder));
+            boolean needsRaise = state.raised() >= state.entries().get(0).token();
+            signals.emit(needsRaise ? new WaitSignal.Turn(holder) : new WaitSignal.HandOff(holder));
         }
     }
 
