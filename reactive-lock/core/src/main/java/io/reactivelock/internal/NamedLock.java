@@ -166,7 +166,7 @@ final class NamedLock extends TimerEntry {
         if (delay == Step.NEVER) {
             runtime.timers.cancel(this);
         } else if (lease != null && !lease.held) {
-            runtime.timers.placeNoLater(this, step.now + delay); // a hand-off then needs no move in the queue
+            runtime.timers.placeNoLater(this, step.now + delay); // a hand-off then needs no move in the heap
         } else {
             runtime.timers.place(this, step.now + delay);
         }

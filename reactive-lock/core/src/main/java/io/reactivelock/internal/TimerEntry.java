@@ -1,12 +1,12 @@
 package io.reactivelock.internal;
 
-/** An entry of the {@link TimerQueue}. Locks, waiters and requests are entries themselves. */
+/** An entry of the {@link TimerQueue}. Locks, waiters and requests are entries themselves, so a timer allocates nothing. */
 abstract class TimerEntry {
     /** The time on the monotonic clock. Guarded by the queue. */
     long due;
 
-    /** The rank among the entries with the same time, or -1 outside the queue. Guarded by the queue. */
-    long place = -1;
+    /** The index in the queue's heap, or -1. Guarded by the queue. */
+    int place = -1;
 
     /**
      * Called on the timer's thread after the entry has left the queue, possibly just after it was cancelled. It must not
