@@ -76,7 +76,7 @@ record ChaosReport(
         List<String> voidBecause) {
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
-    private static final String FORM_ROW = "%-30s %10s %10s %13s";
+    private static final String FORM_ROW = "%-32s %10s %10s %13s";
 
     static ChaosReport of(ChaosPlan plan, ChaosTally tally, Duration time) {
         double seconds = time.toMillis() / 1_000.0;

@@ -16,6 +16,8 @@ enum Form {
     LOCKED_R2DBC_AUTO_COMMIT("@Locked, R2DBC", 1, Client.SPRING),
     LOCKED_JDBC_TRANSACTION("@Locked @Transactional, JDBC", 1, Client.SPRING),
     LOCKED_JDBC_AUTO_COMMIT("@Locked, JDBC", 1, Client.SPRING),
+    LOCKED_IN_R2DBC_TRANSACTION("@Locked in a transaction, R2DBC", 1, Client.SPRING),
+    LOCKED_IN_JDBC_TRANSACTION("@Locked in a transaction, JDBC", 1, Client.SPRING),
     /** The control, which must lose an update when its lock is taken over. */
     LOCK_ALONE("withLock, no guard (control)", 1, Client.PLAIN);
 
@@ -58,6 +60,13 @@ enum Form {
 
     WriteProtection protection() {
         return this == LOCK_ALONE ? WriteProtection.UNGUARDED : WriteProtection.GUARDED;
+    }
+
+    /** Returns the op of a write. Inside a caller's transaction, it tells the {@link Ledger} to expect the steps. */
+    long op(long number) {
+        return this == LOCKED_IN_R2DBC_TRANSACTION || this == LOCKED_IN_JDBC_TRANSACTION
+                ? Table.transactionOp(number)
+                : Table.singleOp(number);
     }
 
     String label() {

@@ -30,9 +30,7 @@ final class FormCall {
         this.run = run;
         this.form = form;
         this.resources = resources.subList(0, form.locks());
-        this.ops = this.resources.stream()
-                .map(resource -> Table.singleOp(run.nextOp()))
-                .toList();
+        this.ops = this.resources.stream().map(_ -> form.op(run.nextOp())).toList();
         this.pause = pause;
     }
 
@@ -88,6 +86,12 @@ final class FormCall {
                         translate(Table.WRITE), Table.write(resources.get(i), form, read.get(i), ops.get(i))))
                 .reduce(0L, Long::sum)
                 .timeout(STATEMENT_TIMEOUT);
+    }
+
+    /** Inserts a row that must commit together with the write, or not at all. */
+    Mono<Long> step(Statements connection, int step) {
+        List<Object> row = List.of(resources.getFirst(), ops.getFirst(), step);
+        return connection.execute(translate(Table.ADD_STEP), row).timeout(STATEMENT_TIMEOUT);
     }
 
     private String translate(String sql) {

@@ -84,6 +84,8 @@ final class FormClients {
             case LOCKED_R2DBC_AUTO_COMMIT -> spring.service().r2dbcAutoCommit(name, call);
             case LOCKED_JDBC_TRANSACTION -> blocking(() -> spring.service().jdbcTransaction(name, call));
             case LOCKED_JDBC_AUTO_COMMIT -> blocking(() -> spring.service().jdbcAutoCommit(name, call));
+            case LOCKED_IN_R2DBC_TRANSACTION -> spring.caller().overR2dbc(name, call);
+            case LOCKED_IN_JDBC_TRANSACTION -> blocking(() -> spring.caller().overJdbc(name, call));
             case LOCK_ALONE -> locks.withLock(request, lease -> call.work(database));
         };
     }

@@ -48,7 +48,7 @@ class LockedService {
         return Objects.requireNonNull(call.write(jdbc, read).block());
     }
 
-    private record OnR2dbc(DatabaseClient client) implements Statements {
+    record OnR2dbc(DatabaseClient client) implements Statements {
         @Override
         public Mono<Long> execute(String sql, List<Object> parameters) {
             return client.inConnection(connection -> new R2dbcStatements(connection).execute(sql, parameters));
@@ -61,7 +61,7 @@ class LockedService {
     }
 
     /** Runs each statement on the subscriber's thread. */
-    private record OnJdbc(JdbcTemplate template) implements Statements {
+    record OnJdbc(JdbcTemplate template) implements Statements {
         @Override
         public Mono<Long> execute(String sql, List<Object> parameters) {
             return Mono.fromCallable(() -> (long) template.update(ChaosSql.positional(sql), parameters.toArray()));

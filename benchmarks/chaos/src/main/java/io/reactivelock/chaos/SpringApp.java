@@ -25,7 +25,7 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
  *
  * @param store the store beneath its lock client
  */
-record SpringApp(LockedService service, SplitBackend store) {
+record SpringApp(LockedService service, TransactionalCaller caller, SplitBackend store) {
     static final String R2DBC_TRANSACTIONS = "r2dbcTransactions";
     static final String JDBC_TRANSACTIONS = "jdbcTransactions";
 
@@ -53,7 +53,7 @@ record SpringApp(LockedService service, SplitBackend store) {
         context.registerBean(HikariDataSource.class, () -> jdbcPool(r2dbcUrl, options.replyTimeout()));
         context.register(Beans.class);
         context.refresh();
-        return new SpringApp(context.getBean(LockedService.class), store);
+        return new SpringApp(context.getBean(LockedService.class), context.getBean(TransactionalCaller.class), store);
     }
 
     private static HikariDataSource jdbcPool(String r2dbcUrl, Duration replyTimeout) {
@@ -75,7 +75,7 @@ record SpringApp(LockedService service, SplitBackend store) {
         return pool;
     }
 
-    /** The beans that Spring Boot would define, and the service. */
+    /** The beans that Spring Boot would define, and the services. */
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     @EnableTransactionManagement(proxyTargetClass = true)
@@ -93,6 +93,11 @@ record SpringApp(LockedService service, SplitBackend store) {
         @Bean
         LockedService service(ConnectionFactory r2dbcPool, DataSource jdbcPool) {
             return new LockedService(DatabaseClient.create(r2dbcPool), new JdbcTemplate(jdbcPool));
+        }
+
+        @Bean
+        TransactionalCaller caller(LockedService service, ConnectionFactory r2dbcPool, DataSource jdbcPool) {
+            return new TransactionalCaller(service, DatabaseClient.create(r2dbcPool), new JdbcTemplate(jdbcPool));
         }
     }
 }
