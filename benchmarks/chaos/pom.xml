@@ -96,6 +96,11 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-recipes</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-spring-boot-autoconfigure</artifactId>
       <version>${project.version}</version>
     </dependency>

@@ -22,6 +22,7 @@ import tools.jackson.databind.json.JsonMapper;
  * @param lostUpdatesCheckThenWrite lost updates with a check of the fence before the write
  * @param lostUpdatesNoAdvance lost updates with a guard that sees the token only at the write
  * @param forms the counts of each form
+ * @param jobs the counts of each job
  * @param transactionsR2dbc acknowledged transactions over R2DBC
  * @param transactionsVertx acknowledged transactions over Vert.x
  * @param lateAttempted writes on the connection of a guarded transaction that had ended
@@ -49,6 +50,7 @@ record ChaosReport(
         long lostUpdatesCheckThenWrite,
         long lostUpdatesNoAdvance,
         Map<Form, FormResult> forms,
+        Map<Job, JobResult> jobs,
         long transactionsR2dbc,
         long transactionsVertx,
         long lateAttempted,
@@ -77,6 +79,7 @@ record ChaosReport(
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
     private static final String FORM_ROW = "%-32s %10s %10s %13s";
+    private static final String JOB_ROW = "%-10s %10s %16s %13s";
 
     static ChaosReport of(ChaosPlan plan, ChaosTally tally, Duration time) {
         double seconds = time.toMillis() / 1_000.0;
@@ -118,6 +121,7 @@ record ChaosReport(
                 tally.lostUpdates(WriteProtection.CHECK_THEN_WRITE),
                 tally.lostUpdates(WriteProtection.NO_ADVANCE),
                 tally.forms(),
+                tally.jobs(),
                 tally.counted(CountedEvent.R2DBC_TRANSACTIONS),
                 tally.counted(CountedEvent.VERTX_TRANSACTIONS),
                 tally.counted(CountedEvent.LATE_ATTEMPTED),
@@ -162,6 +166,14 @@ record ChaosReport(
         return String.join(System.lineSeparator(), rows);
     }
 
+    private String jobsTable() {
+        List<String> rows = new ArrayList<>();
+        rows.add(JOB_ROW.formatted("job", "periods", "second attempts", "beyond limit"));
+        jobs.forEach((job, result) ->
+                rows.add(JOB_ROW.formatted(job, result.periods(), result.secondAttempts(), result.beyondLimit())));
+        return String.join(System.lineSeparator(), rows);
+    }
+
     String text() {
         String verdict = isClean() ? "Found no violation in " + operations + " operations." : "FOUND VIOLATIONS.";
         String found = violations.stream()
@@ -181,6 +193,7 @@ record ChaosReport(
                                 + ", check then write " + lostUpdatesCheckThenWrite + ", no advance "
                                 + lostUpdatesNoAdvance,
                         formsTable(),
+                        jobsTable(),
                         "transactions: R2DBC " + transactionsR2dbc + ", Vert.x " + transactionsVertx,
                         "late writes attempted " + lateAttempted,
                         "partial transactions: guarded " + partialTransactions + "; late statements "

@@ -21,6 +21,7 @@ final class ChaosTally {
     private final Map<String, String> impossible = new TreeMap<>();
     private final Map<FaultProfile, Long> spans = new EnumMap<>(FaultProfile.class);
     private final Map<Form, FormResult> forms = new EnumMap<>(Form.class);
+    private final Map<Job, JobResult> jobs = new EnumMap<>(Job.class);
     private final List<String> violations = new ArrayList<>();
     private final Histogram lossMicros = new Histogram(DIGITS);
     private long grants;
@@ -33,6 +34,9 @@ final class ChaosTally {
     ChaosTally() {
         for (Form form : Form.values()) {
             forms.put(form, FormResult.NONE);
+        }
+        for (Job job : Job.values()) {
+            jobs.put(job, JobResult.NONE);
         }
     }
 
@@ -76,6 +80,7 @@ final class ChaosTally {
         duplicateTokens += checker.duplicateTokens();
         partialOfControl += checker.partialOfControl();
         checker.formsThatLostAnUpdate().forEach(form -> forms.merge(form, FormResult.LOST_UPDATE, FormResult::plus));
+        checker.jobs().forEach((job, result) -> jobs.merge(job, result, JobResult::plus));
         for (WriteProtection protection : WriteProtection.values()) {
             lostUpdates.merge(protection, checker.lostUpdates(protection), Long::sum);
         }
@@ -107,7 +112,11 @@ final class ChaosTally {
         return new EnumMap<>(forms);
     }
 
-    /** Describes each control that has taken no harm so far, and each form that has not been put to the test. */
+    synchronized Map<Job, JobResult> jobs() {
+        return new EnumMap<>(jobs);
+    }
+
+    /** Describes each control that has taken no harm so far, and each form or job that has not been put to the test. */
     synchronized List<String> missingEvidence() {
         List<String> missing = new ArrayList<>();
         unharmed().forEach(protection -> missing.add("the control " + protection + " took no harm"));
@@ -122,6 +131,15 @@ final class ChaosTally {
                 missing.add("no call of the form " + form + " was acknowledged");
             }
         });
+        if (jobs.getOrDefault(Job.WRITING, JobResult.NONE).periods() == 0) {
+            missing.add("no period of the writing job was checked");
+        }
+        if (jobs.getOrDefault(Job.FAILING, JobResult.NONE).secondAttempts() == 0) {
+            missing.add("the failing job was never repeated");
+        }
+        if (jobs.getOrDefault(Job.CONTROL, JobResult.NONE).beyondLimit() == 0) {
+            missing.add("the control job never exceeded the limit");
+        }
         return missing;
     }
 

@@ -18,6 +18,7 @@ enum Form {
     LOCKED_JDBC_AUTO_COMMIT("@Locked, JDBC", 1, Client.SPRING),
     LOCKED_IN_R2DBC_TRANSACTION("@Locked in a transaction, R2DBC", 1, Client.SPRING),
     LOCKED_IN_JDBC_TRANSACTION("@Locked in a transaction, JDBC", 1, Client.SPRING),
+    LOCKED_JOB("@Locked job with attempts", 1, Client.SPRING),
     /** The control, which must lose an update when its lock is taken over. */
     LOCK_ALONE("withLock, no guard (control)", 1, Client.PLAIN);
 

@@ -2,6 +2,7 @@ package io.reactivelock.chaos;
 
 import io.reactivelock.fencing.FencingException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -36,14 +37,15 @@ final class FormCall {
 
     /** Emits whether the call was acknowledged. It does not fail, because the history has its outcome. */
     Mono<Boolean> execute() {
-        return Mono.defer(() -> run.clients().forms().call(form, this))
-                .single()
-                .timeout(CALL_TIMEOUT)
+        Mono<Long> call = Mono.defer(() -> run.clients().forms().call(form, this));
+        Mono<Long> result = form == Form.LOCKED_JOB ? call : call.single(); // only a job may be skipped
+        return result.timeout(CALL_TIMEOUT)
                 .map(rows -> {
                     ops.forEach(op -> run.history().add(new HistoryEntry.Acknowledged(op, System.nanoTime())));
                     run.history().add(new HistoryEntry.Called(form));
                     return true;
                 })
+                .switchIfEmpty(Mono.fromRunnable(this::recordRefusal).thenReturn(false))
                 .onErrorResume(failure -> {
                     record(failure);
                     return run.failed(failure).thenReturn(false);
@@ -56,8 +58,18 @@ final class FormCall {
                 || (mayCommit.get() && !ChaosFailures.hadNoEffect(failure))) {
             run.history().count(CountedEvent.UNKNOWN);
         } else {
-            ops.forEach(op -> run.history().add(new HistoryEntry.Refused(op, System.nanoTime())));
+            recordRefusal();
         }
+    }
+
+    private void recordRefusal() {
+        ops.forEach(op -> run.history().add(new HistoryEntry.Refused(op, System.nanoTime())));
+    }
+
+    /** Records that the job's method has been called for a period. */
+    void recordRun(Instant period) {
+        String name = resources.getFirst();
+        run.history().add(new HistoryEntry.JobRan(Job.WRITING, name, period.toEpochMilli(), System.nanoTime()));
     }
 
     List<String> resources() {

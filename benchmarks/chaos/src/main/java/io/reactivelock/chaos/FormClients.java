@@ -14,6 +14,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -22,6 +24,9 @@ import reactor.core.scheduler.Schedulers;
 
 /** Makes the call of each {@link Form} as an application does. */
 final class FormClients {
+    /** Leaves time for a second attempt, which is due one lease time after the first. */
+    private static final Duration JOB_PERIOD = Load.LEASE_TIME.multipliedBy(3);
+
     private final SplitBackend store;
     private final LockClient locks;
     private final ChaosDatabase database;
@@ -60,7 +65,7 @@ final class FormClients {
         };
     }
 
-    /** Locks the call's resources, runs its work, and emits the work's value. */
+    /** Locks the call's resources, runs its work, and emits the work's value. A skipped job completes empty. */
     Mono<Long> call(Form form, FormCall call) {
         List<LockRequest> requests =
                 call.resources().stream().map(Load::request).toList();
@@ -86,8 +91,15 @@ final class FormClients {
             case LOCKED_JDBC_AUTO_COMMIT -> blocking(() -> spring.service().jdbcAutoCommit(name, call));
             case LOCKED_IN_R2DBC_TRANSACTION -> spring.caller().overR2dbc(name, call);
             case LOCKED_IN_JDBC_TRANSACTION -> blocking(() -> spring.caller().overJdbc(name, call));
+            case LOCKED_JOB -> spring.service().job(name, currentPeriod(), call);
             case LOCK_ALONE -> locks.withLock(request, lease -> call.work(database));
         };
+    }
+
+    /** All workers share the wall clock, which the faults move only for Redis. */
+    private static Instant currentPeriod() {
+        long now = System.currentTimeMillis();
+        return Instant.ofEpochMilli(now - (now % JOB_PERIOD.toMillis()));
     }
 
     private static Mono<Long> mono(Supplier<Uni<Long>> call) {

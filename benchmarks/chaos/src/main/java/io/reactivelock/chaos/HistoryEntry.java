@@ -46,6 +46,13 @@ sealed interface HistoryEntry {
     /** A call of a form went on to write, although another holder had committed a write since its read. */
     record TakenOver(Form form) implements HistoryEntry {}
 
+    /**
+     * The work of a job began.
+     *
+     * @param period the start of its period, in epoch milliseconds
+     */
+    record JobRan(Job job, String lock, long period, long at) implements HistoryEntry {}
+
     default void writeTo(DataOutput out) throws IOException {
         if (this instanceof Granted granted) {
             out.writeByte(1);
@@ -74,6 +81,12 @@ sealed interface HistoryEntry {
         } else if (this instanceof TakenOver takenOver) {
             out.writeByte(8);
             out.writeUTF(takenOver.form.name());
+        } else if (this instanceof JobRan ran) {
+            out.writeByte(9);
+            out.writeUTF(ran.job.name());
+            out.writeUTF(ran.lock);
+            out.writeLong(ran.period);
+            out.writeLong(ran.at);
         }
     }
 
@@ -98,6 +111,7 @@ sealed interface HistoryEntry {
             case 6 -> new Counted(CountedEvent.valueOf(in.readUTF()), in.readLong());
             case 7 -> new Called(Form.valueOf(in.readUTF()));
             case 8 -> new TakenOver(Form.valueOf(in.readUTF()));
+            case 9 -> new JobRan(Job.valueOf(in.readUTF()), in.readUTF(), in.readLong(), in.readLong());
             default -> throw new IOException("no entry is of type " + type);
         };
     }

@@ -20,6 +20,8 @@ enum HistoryRule {
     NO_ORPHAN,
     /** A released lease is not renewed. */
     NO_RENEWAL_AFTER_RELEASE,
+    /** No period of a job has more runs than the job has attempts. */
+    RUNS_WITHIN_ATTEMPTS,
     /** A write with a superseded token is refused. */
     NO_STALE_WRITE
 }

@@ -55,6 +55,9 @@ final class Load {
         IntStream.range(0, GUARDED_AT_ONCE).forEach(i -> all.add(repeatUntilTheEnd(Mono.defer(this::busyHold))));
         IntStream.range(0, FORMS_AT_ONCE).forEach(i -> all.add(repeatWithForms(this::sharedForm)));
         IntStream.range(0, TAKEOVERS_AT_ONCE).forEach(i -> all.add(repeatWithForms(() -> new Takeover(run).round())));
+        all.add(repeatWithForms(this::sharedJob));
+        all.add(new FailingJob(run, Job.FAILING).execute());
+        all.add(new FailingJob(run, Job.CONTROL).execute());
         for (WriteProtection protection : WriteProtection.values()) {
             all.add(repeatUntilTheEnd(new Control(run, protection).round()));
         }
@@ -111,6 +114,13 @@ final class Load {
         return new FormCall(run, Form.anyGuarded(run.random()), resources, Mono.empty())
                 .execute()
                 .then();
+    }
+
+    /** Keeps calling the job on one of the shared resources, because only a later call repeats a failed run. */
+    private Mono<Void> sharedJob() {
+        String resource = WriteProtection.GUARDED.resource(run.span(), SHARED - 1);
+        FormCall call = new FormCall(run, Form.LOCKED_JOB, List.of(resource), Mono.empty());
+        return call.execute().delayElement(Job.INTERVAL).then();
     }
 
     /** Runs several read-modify-writes under one lease, either at full speed or with a pause after the first read. */

@@ -1,6 +1,7 @@
 package io.reactivelock.chaos;
 
 import io.reactivelock.spring.Locked;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -40,6 +41,12 @@ class LockedService {
     @Locked(NAME)
     public Long jdbcAutoCommit(String resource, FormCall call) {
         return workOnThisThread(call);
+    }
+
+    @Locked(name = NAME, period = "#{#p1}", attempts = Job.ATTEMPTS)
+    public Mono<Long> job(String resource, Instant period, FormCall call) {
+        call.recordRun(period);
+        return call.work(r2dbc);
     }
 
     /** The pause ends on another thread, which has neither the lease nor the transaction. */

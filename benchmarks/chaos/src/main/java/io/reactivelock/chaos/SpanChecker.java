@@ -27,17 +27,21 @@ final class SpanChecker {
     private final Map<String, List<HistoryEntry.Believed>> beliefs = new HashMap<>();
     private final Map<WriteProtection, Long> lostUpdates = new EnumMap<>(WriteProtection.class);
     private final List<Form> formsThatLostAnUpdate = new ArrayList<>();
+    private final Map<JobPeriod, List<HistoryEntry.JobRan>> runs = new HashMap<>();
+    private final Map<Job, JobResult> jobs = new EnumMap<>(Job.class);
     private long duplicateTokens;
     private long partialOfControl;
     private @Nullable LoggedWrite before;
     private @Nullable LoggedWrite beforeWithToken;
+
+    private record JobPeriod(String lock, long start) {}
 
     /**
      * Creates a checker. The writes must be correct under every fault.
      *
      * @param relaxed the guarantees that the span's faults removed. Without a steady clock and durable grants, grants
      *     come in any order and two holders may have one lock. Without kept leases, two holders may believe that they
-     *     have it
+     *     have it. In all these cases, a job may exceed its attempts
      * @param violations receives each violation
      */
     SpanChecker(Set<RelaxedGuarantee> relaxed, Consumer<Violation> violations) {
@@ -58,6 +62,9 @@ final class SpanChecker {
         } else if (entry instanceof HistoryEntry.Believed belief) {
             beliefs.computeIfAbsent(belief.resource(), name -> new ArrayList<>())
                     .add(belief);
+        } else if (entry instanceof HistoryEntry.JobRan ran) {
+            JobPeriod period = new JobPeriod(ran.lock(), ran.period());
+            runs.computeIfAbsent(period, _ -> new ArrayList<>()).add(ran);
         }
     }
 
@@ -136,6 +143,19 @@ final class SpanChecker {
         }
         if (clocksAndDataWereSafe && leasesWereKept) {
             beliefs.values().forEach(this::checkBeliefs);
+            runs.values().forEach(this::checkRuns);
+        }
+    }
+
+    private void checkRuns(List<HistoryEntry.JobRan> ofPeriod) {
+        List<HistoryEntry.JobRan> inOrder = sorted(ofPeriod, Comparator.comparingLong(HistoryEntry.JobRan::at));
+        Job job = inOrder.getFirst().job();
+        jobs.merge(job, JobResult.ofPeriod(inOrder.size()), JobResult::plus);
+        if (inOrder.size() > Job.ATTEMPTS && job != Job.CONTROL) {
+            report(
+                    HistoryRule.RUNS_WITHIN_ATTEMPTS,
+                    "a period with " + Job.ATTEMPTS + " attempts had " + inOrder.size() + " runs: " + inOrder,
+                    inOrder.get(Job.ATTEMPTS).at());
         }
     }
 
@@ -204,6 +224,11 @@ final class SpanChecker {
     /** Returns the form of each write by a form that had not read the write before it. */
     List<Form> formsThatLostAnUpdate() {
         return formsThatLostAnUpdate;
+    }
+
+    /** Returns the counts of the periods that {@link #end} has checked. */
+    Map<Job, JobResult> jobs() {
+        return jobs;
     }
 
     /** Returns how many transactions of the control with late statements the database has only in part. */

@@ -44,6 +44,41 @@ class ChaosReportTest {
         assertThat(report().isClean()).isTrue();
     }
 
+    @Test
+    void isVoidUntilAFailedJobWasRepeatedAndItsControlHasExceededTheLimit() {
+        checkPeriod(Job.FAILING, 1);
+        checkPeriod(Job.CONTROL, Job.ATTEMPTS);
+        assertThat(report().voidBecause())
+                .contains("no period of the writing job was checked")
+                .contains("the failing job was never repeated")
+                .contains("the control job never exceeded the limit");
+
+        checkPeriod(Job.WRITING, 1);
+        checkPeriod(Job.WRITING, 2);
+        checkPeriod(Job.FAILING, Job.ATTEMPTS);
+        checkPeriod(Job.CONTROL, Job.ATTEMPTS + 1);
+        assertThat(report().voidBecause()).noneMatch(reason -> reason.contains(" job "));
+        assertThat(report().isClean()).isTrue();
+        assertThat(report().text()).containsPattern("WRITING +2 +1 +0");
+        assertThat(report().json()).contains("\"WRITING\":{\"periods\":2,\"secondAttempts\":1,\"beyondLimit\":0}");
+    }
+
+    @Test
+    void isNotCleanIfAJobHasExceededItsAttempts() {
+        checkPeriod(Job.FAILING, Job.ATTEMPTS + 1);
+
+        assertThat(report().isClean()).isFalse();
+    }
+
+    private void checkPeriod(Job job, int runs) {
+        SpanChecker checker = new SpanChecker(Set.of(), violation -> tally.broken(violation, "here"));
+        for (int at = 0; at < runs; at++) {
+            checker.addEntry(new HistoryEntry.JobRan(job, "a", 1, at));
+        }
+        checker.end();
+        tally.checked(checker, FaultProfile.CALM);
+    }
+
     private ChaosReport report() {
         Duration time = Duration.ofMinutes(1);
         return ChaosReport.of(new ChaosPlan(time, 1, 2, List.of(ChaosTopology.STANDALONE), 0, 0), tally, time);

@@ -24,6 +24,7 @@ class HistoryTest {
             new HistoryEntry.Refused(5, 50),
             new HistoryEntry.Called(Form.LOCKED_JDBC_TRANSACTION),
             new HistoryEntry.TakenOver(Form.LOCK_ALONE),
+            new HistoryEntry.JobRan(Job.FAILING, "a", 7, 70),
             new HistoryEntry.LossNoticed(6));
 
     @TempDir

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @DisplayName("The checker of a span")
 class SpanCheckerTest {
@@ -203,6 +205,49 @@ class SpanCheckerTest {
         assertThat(violations).isEmpty();
         assertThat(checker.lostUpdates(WriteProtection.UNGUARDED)).isEqualTo(1);
         assertThat(checker.lostUpdates(WriteProtection.GUARDED)).isZero();
+    }
+
+    @Test
+    @DisplayName("I16: counts the runs of each lock name and period apart")
+    void countsThePeriodsWithASecondAttempt() {
+        addRuns(Job.WRITING, "a", 1, 2);
+        addRuns(Job.WRITING, "a", 2, 1);
+        addRuns(Job.WRITING, "b", 1, 1);
+        checker.end();
+
+        assertThat(violations).isEmpty();
+        assertThat(checker.jobs()).containsEntry(Job.WRITING, new JobResult(3, 1, 0));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"WRITING", "FAILING"})
+    @DisplayName("I16: reports a period with more runs than attempts, even if workers were paused")
+    void reportsARunBeyondTheAttempts(Job job) {
+        checker = new SpanChecker(Set.of(RelaxedGuarantee.PROMPT_HOLDERS), violations::add);
+        addRuns(job, "a", 1, Job.ATTEMPTS + 1);
+        addRuns(Job.CONTROL, "b", 1, Job.ATTEMPTS + 1);
+        checker.end();
+
+        assertBroken(HistoryRule.RUNS_WITHIN_ATTEMPTS);
+        assertThat(checker.jobs()).containsEntry(Job.CONTROL, new JobResult(1, 1, 1));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DURABLE_GRANTS", "STEADY_CLOCK", "KEPT_LEASES"})
+    @DisplayName("checks no period if the store may have lost a note or a lease")
+    void checksNoPeriodAfterALossInTheStore(RelaxedGuarantee relaxed) {
+        checker = new SpanChecker(Set.of(relaxed), violations::add);
+        addRuns(Job.WRITING, "a", 1, Job.ATTEMPTS + 1);
+        checker.end();
+
+        assertThat(violations).isEmpty();
+        assertThat(checker.jobs()).isEmpty();
+    }
+
+    private void addRuns(Job job, String lock, long period, int runs) {
+        for (int at = 0; at < runs; at++) {
+            checker.addEntry(new HistoryEntry.JobRan(job, lock, period, at));
+        }
     }
 
     private void assertBroken(HistoryRule rule) {
