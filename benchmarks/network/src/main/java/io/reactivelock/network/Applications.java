@@ -74,6 +74,7 @@ final class Applications {
             case SPRING_R2DBC_ON_SENTINEL -> SpringOnR2dbc.start(pool -> redis(at), at.lease());
             case SPRING_JPA_ON_POSTGRES -> SpringOnJpa.start(JdbcLockBackend::create, at.lease());
             case SPRING_JPA_ON_ETCD -> SpringOnJpa.start(pool -> etcd(at), at.lease());
+            case SPRING_JPA_IN_TRANSACTION_ON_SENTINEL -> SpringOnJpa.startInTransaction(pool -> redis(at), at.lease());
             case REACTOR_ON_ETCD -> PlainServices.reactor(etcd(at), at.lease());
             case VERTX_ON_SENTINEL -> PlainServices.vertx(redis(at), at.lease());
             case UNGUARDED -> PlainServices.unguarded(redis(at), at.lease());

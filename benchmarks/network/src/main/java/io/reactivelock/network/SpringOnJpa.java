@@ -29,6 +29,9 @@ import org.springframework.transaction.annotation.Transactional;
 @EnableTransactionManagement(proxyTargetClass = true)
 class SpringOnJpa {
 
+    /** The guard watches a connection only under a lock, so the statements before it need a limit of their own. */
+    private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(15);
+
     static HikariDataSource pool() {
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl(Addresses.JDBC);
@@ -37,14 +40,30 @@ class SpringOnJpa {
 
     static Increments start(Function<DataSource, LockBackend> store, Duration lease) {
         HikariDataSource pool = pool();
+        Counters counters = context(pool, store, lease).getBean(Counters.class);
+        return new Increments(counters::increment, () -> borrowed(pool));
+    }
+
+    /** Starts an application that takes each lock inside a running transaction. */
+    static Increments startInTransaction(Function<DataSource, LockBackend> store, Duration lease) {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl(Addresses.JDBC + "&socketTimeout=" + SOCKET_TIMEOUT.toSeconds());
+        Caller caller = context(pool, store, lease).getBean(Caller.class);
+        return new Increments(caller::increment, () -> borrowed(pool));
+    }
+
+    private static AnnotationConfigApplicationContext context(
+            HikariDataSource pool, Function<DataSource, LockBackend> store, Duration lease) {
         AnnotationConfigApplicationContext context = SpringOnR2dbc.context(lease);
         context.registerBean(HikariDataSource.class, () -> pool);
         context.registerBean(LockBackend.class, () -> store.apply(context.getBean(DataSource.class)));
-        context.register(SpringOnJpa.class, Counters.class);
+        context.register(SpringOnJpa.class, Counters.class, Caller.class);
         context.refresh();
-        return new Increments(
-                context.getBean(Counters.class)::increment,
-                () -> pool.getHikariPoolMXBean().getActiveConnections());
+        return context;
+    }
+
+    private static int borrowed(HikariDataSource pool) {
+        return pool.getHikariPoolMXBean().getActiveConnections();
     }
 
     @Bean
@@ -100,6 +119,24 @@ class SpringOnJpa {
             note.counter = counter;
             note.n = ++found.n;
             entities.persist(note);
+        }
+    }
+
+    static class Caller {
+
+        private final EntityManager entities;
+        private final Counters counters;
+
+        Caller(EntityManagerFactory factory, Counters counters) {
+            this.entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+            this.counters = counters;
+        }
+
+        /** Loads the counter before the lock, so an update is lost unless the library refreshes that entity. */
+        @Transactional
+        public void increment(String id, String counter) {
+            entities.find(Counter.class, counter);
+            counters.increment(id, counter);
         }
     }
 }
