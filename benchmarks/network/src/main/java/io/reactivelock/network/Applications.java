@@ -77,6 +77,9 @@ final class Applications {
             case SPRING_JPA_IN_TRANSACTION_ON_SENTINEL -> SpringOnJpa.startInTransaction(pool -> redis(at), at.lease());
             case REACTOR_ON_ETCD -> PlainServices.reactor(etcd(at), at.lease());
             case VERTX_ON_SENTINEL -> PlainServices.vertx(redis(at), at.lease());
+            case WRITING_JOB -> Jobs.writing(etcd(at), at.lease());
+            case FAILING_JOB -> Jobs.failing(etcd(at), at.lease(), Jobs.ATTEMPTS);
+            case CONTROL_JOB -> Jobs.failing(etcd(at), at.lease(), Jobs.ATTEMPTS + 1);
             case UNGUARDED -> PlainServices.unguarded(redis(at), at.lease());
         };
     }
@@ -114,6 +117,8 @@ final class Applications {
         try {
             increments.call().increment(id, counter);
             return Outcome.WRITTEN;
+        } catch (Jobs.Skipped _) {
+            return Outcome.NOT_WRITTEN;
         } catch (Exception e) {
             LOG.info("{} on {} has failed: {}", id, counter, e.toString());
             boolean hadNoEffect = e instanceof LockTimeoutException

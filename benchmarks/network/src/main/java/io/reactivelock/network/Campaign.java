@@ -30,7 +30,7 @@ final class Campaign {
     private final List<String> violations = new ArrayList<>();
 
     /** The judgement of a run. */
-    record Verdict(List<String> violations, Ledger ledger) {}
+    record Verdict(List<String> violations, List<String> voidBecause) {}
 
     Campaign(Plan plan, Lab lab, PrintStream out) {
         this.plan = plan;
@@ -61,8 +61,18 @@ final class Campaign {
         if (!ledger.isSafe()) {
             violations.add("the guard has not protected the data");
         }
-        report(ledger);
-        return new Verdict(List.copyOf(violations), ledger);
+        List<Periods.Run> runs = new ArrayList<>();
+        lab.clients().forEach(client -> runs.addAll(client.runs()));
+        JobVerdict jobs = JobVerdict.of(calls, runs);
+        if (!jobs.keepsLimit()) {
+            violations.add("a period of a job had more runs than attempts");
+        }
+        List<String> voidBecause = new ArrayList<>(jobs.missingEvidence());
+        if (ledger.overwrittenInControl() == 0) {
+            voidBecause.add("the control without a guard has lost no update");
+        }
+        report(ledger, jobs, voidBecause);
+        return new Verdict(List.copyOf(violations), voidBecause);
     }
 
     private void play(Fault fault, Client victim) {
@@ -107,7 +117,7 @@ final class Campaign {
                 .orElseThrow();
     }
 
-    private void report(Ledger ledger) {
+    private void report(Ledger ledger, JobVerdict jobs, List<String> voidBecause) {
         out.printf(
                 "%nLongest stalls in seconds, with a lease time of %d s:%n",
                 plan.lease().toSeconds());
@@ -122,6 +132,8 @@ final class Campaign {
                 "%n%d confirmed writes: %d missing, %d overwritten, %d stored despite a promise of no effect.%n",
                 ledger.written(), ledger.missing(), ledger.overwritten(), ledger.denied());
         out.println("The control without a guard has lost " + ledger.overwrittenInControl() + " updates.");
+        jobs.lines().forEach(out::println);
+        voidBecause.forEach(reason -> out.println("VOID: " + reason));
         violations.forEach(violation -> out.println("VIOLATION: " + violation));
     }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
 /** The run's side of the {@link Applications} on one host. */
@@ -24,10 +25,12 @@ final class Client {
     static final String STATE = "state";
     static final String BEGIN = "begin";
     static final String END = "end";
+    static final String RUN = "run";
 
     private final Host host;
     private final Process process;
     private final Map<String, Call> calls = new ConcurrentHashMap<>();
+    private final Collection<Periods.Run> runs = new ConcurrentLinkedQueue<>();
 
     private volatile boolean isReady;
     private volatile CompletableFuture<State> state = new CompletableFuture<>();
@@ -89,6 +92,7 @@ final class Client {
                 calls.computeIfPresent(
                         words[1],
                         (id, call) -> new Call(id, call.counter(), Outcome.valueOf(words[2]), System.nanoTime()));
+            case RUN -> runs.add(new Periods.Run(words[1], Long.parseLong(words[2])));
             case STATE ->
                 state.complete(new State(
                         Integer.parseInt(words[1]), Integer.parseInt(words[2]), Integer.parseInt(words[3]), words[4]));
@@ -102,6 +106,10 @@ final class Client {
 
     Collection<Call> calls() {
         return calls.values();
+    }
+
+    Collection<Periods.Run> runs() {
+        return runs;
     }
 
     void order(String order) {

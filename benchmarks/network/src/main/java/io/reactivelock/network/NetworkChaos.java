@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
             "0:no violation was found",
             "1:a violation was found, or the run broke down",
             "2:wrong options",
-            "3:the run is void, because the control has lost no update",
+            "3:the run is void: it could not have found a violation",
             "4:the run is skipped, because this machine lacks something"
         })
 final class NetworkChaos implements Callable<Integer> {
@@ -152,7 +152,7 @@ final class NetworkChaos implements Callable<Integer> {
         if (!verdict.violations().isEmpty()) {
             return CommandLine.ExitCode.SOFTWARE;
         }
-        return verdict.ledger().overwrittenInControl() == 0 ? VOID : CommandLine.ExitCode.OK;
+        return verdict.voidBecause().isEmpty() ? CommandLine.ExitCode.OK : VOID;
     }
 
     /** Replaces each jar by the one with its name in the other checkout, if there is one. */

@@ -75,10 +75,14 @@ final class PlainServices {
     }
 
     private static Mono<Long> increment(Connection connection, String id, String counter) {
+        return increment(connection, id, counter, Increments.THINKING);
+    }
+
+    static Mono<Long> increment(Connection connection, String id, String counter, Duration thinking) {
         return Flux.from(statement(connection, Increments.READ, counter).execute())
                 .concatMap(result -> result.map(row -> Objects.requireNonNull(row.get(0, Long.class)) + 1))
                 .single()
-                .delayElement(Increments.THINKING)
+                .delayElement(thinking)
                 .delayUntil(next -> write(connection, Increments.WRITE, next, counter))
                 .delayUntil(next -> write(connection, Increments.NOTE, id, counter, next));
     }

@@ -14,22 +14,36 @@ enum Service {
     REACTOR_ON_ETCD,
     VERTX_ON_SENTINEL,
 
+    /** A job with attempts, which increments each of its counters once in a period. */
+    WRITING_JOB,
+
+    /** A job whose runs all fail, so that only the limit ends its attempts. */
+    FAILING_JOB,
+
+    /** Like {@link #FAILING_JOB}, with one more attempt than the verdict allows. It must exceed the limit. */
+    CONTROL_JOB,
+
     /** The control, which has the lock and no guard. It must lose updates, and may stall. */
     UNGUARDED;
 
-    /** A control loses an update only if its holder is hit between a read and a write, so it gets several chances. */
-    private static final int CONTROL_COUNTERS = 4;
+    /** A fault must hit the control or a job between a read and a write, so they get several chances. */
+    private static final int CHANCES = 4;
 
     /** Returns the counters that one host increments. It shares the first with the other host. */
     List<String> counters(String host) {
-        return this == UNGUARDED
-                ? IntStream.range(0, CONTROL_COUNTERS)
-                        .mapToObj(i -> this + "/" + i)
-                        .toList()
-                : List.of(toString(), this + "/" + host);
+        if (isSteady()) {
+            return List.of(toString(), this + "/" + host);
+        }
+        int count = this == UNGUARDED || this == WRITING_JOB ? CHANCES : 1;
+        return IntStream.range(0, count).mapToObj(i -> this + "/" + i).toList();
     }
 
-    static Stream<String> guardedCounters(String host) {
-        return Stream.of(values()).filter(service -> service != UNGUARDED).flatMap(own -> own.counters(host).stream());
+    /** Returns whether each healthy host must keep writing. A job's period belongs to one host, or to none. */
+    private boolean isSteady() {
+        return this != UNGUARDED && this != WRITING_JOB && this != FAILING_JOB && this != CONTROL_JOB;
+    }
+
+    static Stream<String> steadyCounters(String host) {
+        return Stream.of(values()).filter(Service::isSteady).flatMap(own -> own.counters(host).stream());
     }
 }

@@ -16,7 +16,7 @@ record Stall(String host, String counter, Duration length) {
         List<Call> written = calls.stream()
                 .filter(call -> call.outcome() == Outcome.WRITTEN && call.end() - from > 0 && to - call.end() > 0)
                 .toList();
-        return Service.guardedCounters(host)
+        return Service.steadyCounters(host)
                 .map(counter -> new Stall(host, counter, longestGap(written, counter, from, to)))
                 .max(BY_LENGTH)
                 .orElseThrow();

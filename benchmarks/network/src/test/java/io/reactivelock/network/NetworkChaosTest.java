@@ -47,6 +47,7 @@ class NetworkChaosTest {
         assumeTrue(status != NetworkChaos.SKIPPED, output::toString);
         assertThat(status).describedAs("%s", output).isIn(0, NetworkChaos.VOID);
         assertThat(output.toString()).contains(fault + " of");
+        assertThat(output.toString()).containsPattern("The writing job ran in [1-9]");
     }
 
     private int run(String... options) {
