@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import static io.reactivelock.fencing.internal.postgresql.FenceFunction.limitLockWaits;
-import static io.reactivelock.fencing.internal.postgresql.FenceFunction.parameter;
+import static io.reactivelock.fencing.internal.postgresql.ParameterRewriter.LEASE;
+import static io.reactivelock.fencing.internal.postgresql.ParameterRewriter.LEASE_AND_TIMEOUTS;
 
 /** The SQL that the guard sends to PostgreSQL, independent of the driver. */
 final class FenceSql {
@@ -10,21 +10,49 @@ final class FenceSql {
      * a schema of the search_path could match better and be called.
      */
 
+    /** The routines that this release calls, in the format of {@code regprocedure}. */
+    static final String ROUTINES = """
+            fencing_guard3_advance_v1(text,int8,text,int4,bool)
+            fencing_guard_advance_prepared_v1(text,int8,text,int4,bool)
+            fencing_guard_check_v1(text,int8,text,int4,int4)
+            fencing_guard_check_all_v1(text[],int8[],text[],int4,int4)
+            fencing_guard_check_once_v1(text,int8,text,text,int4,int4)
+            fencing_guard_confirm_v1(text,int8,text)
+            fencing_guard_end_stuck_v1(text,int8)
+            fencing_guard_enforce(regclass,text,int4)
+            fencing_guard3_enter_v1(text,int8,text)
+            fencing_guard_enter_prepared_v1(text,int8,text)
+            fencing_guard_enter_session_v2(text,int8,text,int4)
+            fencing_guard_explain_refusal_v1(text,int8,text)
+            fencing_guard_forget(interval,int4)
+            fencing_guard_leave_session_v1(text)
+            fencing_guard_lift(regclass,int4)
+            fencing_guard3_lock_v1(text,int8,text,int4,int4)
+            fencing_guard_lock_prepared_v1(text,int8,text,int4,int4)
+            fencing_guard_once_v1(text,text,int8,int4)
+            fencing_guard_open_v1(int4,int4)
+            fencing_guard_operation_name(text)
+            fencing_guard_refused_v1(text,int8,text)
+            fencing_guard_remember_v1(text,text,text)
+            fencing_guard_share_v2(text,int8,bool)
+            fencing_guard3_still_passed_v1()
+            fencing_guard_try_advance_v2(text,int8,text)""".replaceAll("(?<=[(,])(?=\\w)", "pg_catalog.");
+
     /**
      * Fails like a normal call if a table or function is missing. Takes table names and signatures. They are
      * parameters because a prepared statement would not resolve constants again.
      */
     static final String VERIFY = "SELECT"
             + " (SELECT pg_catalog.count(found::pg_catalog.regclass)"
-            + " FROM pg_catalog.unnest(" + parameter(1, "text[]") + ") AS found),"
+            + " FROM pg_catalog.unnest($1::pg_catalog.text[]) AS found),"
             + " (SELECT pg_catalog.count(found::pg_catalog.regprocedure)"
-            + " FROM pg_catalog.unnest(" + parameter(2, "text[]") + ") AS found)";
+            + " FROM pg_catalog.unnest($2::pg_catalog.text[]) AS found)";
 
     /** Parameters: resource, token, holder, lock timeout in milliseconds. */
-    static final String ADVANCE = "SELECT " + advance();
+    static final String ADVANCE = "SELECT fencing_guard_advance_prepared_v1(" + LEASE + ", $4::pg_catalog.int4, true)";
 
     /** Like {@link #ADVANCE}, with the result of {@link #ADVANCE_SOME}. */
-    static final String ADVANCE_ONE = "SELECT pg_catalog.count(*) FROM " + advance();
+    static final String ADVANCE_ONE = ADVANCE.replace("SELECT", "SELECT pg_catalog.count(*) FROM");
 
     /**
      * Like {@link #ADVANCE}, with arrays. Stops at the first resource that is locked, is entered or rejects its token,
@@ -32,11 +60,13 @@ final class FenceSql {
      * advances.
      */
     static final String ADVANCE_SOME = "WITH RECURSIVE step (place, passed) AS (SELECT 0, "
-            + limitLockWaits(parameter(4, "int4::pg_catalog.text"))
-            + " UNION ALL SELECT place OPERATOR(pg_catalog.+) 1, "
-            + FenceFunction.TRY_ADVANCE.on(next(1, "text[]"), next(2, "int8[]"), next(3, "text[]"))
-            + " FROM step WHERE passed AND place OPERATOR(pg_catalog.<) pg_catalog.cardinality("
-            + parameter(1, "text[]") + ")) SELECT pg_catalog.max(place)::pg_catalog.int8 FROM step WHERE passed";
+            + limitLockWaits("$4::pg_catalog.int4::pg_catalog.text")
+            + " UNION ALL SELECT place OPERATOR(pg_catalog.+) 1, fencing_guard_try_advance_v2("
+            + "($1::pg_catalog.text[])[place OPERATOR(pg_catalog.+) 1],"
+            + " ($2::pg_catalog.int8[])[place OPERATOR(pg_catalog.+) 1],"
+            + " ($3::pg_catalog.text[])[place OPERATOR(pg_catalog.+) 1])"
+            + " FROM step WHERE passed AND place OPERATOR(pg_catalog.<) pg_catalog.cardinality($1::pg_catalog.text[]))"
+            + " SELECT pg_catalog.max(place)::pg_catalog.int8 FROM step WHERE passed";
 
     /**
      * An always-true condition that lets the server probe the client's host during this transaction.
@@ -47,39 +77,40 @@ final class FenceSql {
             + " AND pg_catalog.set_config('tcp_keepalives_interval', '10', true) IS NOT NULL ELSE true END";
 
     /** Parameters: resource, token, holder, lock timeout and idle timeout in milliseconds. */
-    static final String CHECK = FenceFunction.CHECK.call() + PROBING;
+    static final String CHECK = "SELECT fencing_guard_check_v1(" + LEASE_AND_TIMEOUTS + ")" + PROBING;
 
     /** Like {@link #CHECK}, but requires the exact token. */
-    static final String LOCK = FenceFunction.LOCK_PREPARED.call();
+    static final String LOCK = "SELECT fencing_guard_lock_prepared_v1(" + LEASE_AND_TIMEOUTS + ")";
 
     /** Follows a statement that wrote nothing. Parameters: resource, token, holder. */
-    static final String CONFIRM = FenceFunction.CONFIRM.call();
+    static final String CONFIRM = "SELECT fencing_guard_confirm_v1(" + LEASE + ")";
 
     /** Like {@link #CHECK}, with the operation after the holder. */
-    static final String CHECK_ONCE = FenceFunction.CHECK_ONCE.call();
+    static final String CHECK_ONCE = "SELECT fencing_guard_check_once_v1(" + LEASE
+            + ", $4::pg_catalog.text, $5::pg_catalog.int4, $6::pg_catalog.int4)";
 
     /** Parameters: resource, operation, lock timeout in milliseconds. */
-    static final String ONCE = "SELECT * FROM "
-            + FenceFunction.ONCE.on(
-                    parameter(1, "text"), parameter(2, "text"), "NULL::pg_catalog.int8", parameter(3, "int4"));
+    static final String ONCE = "SELECT * FROM fencing_guard_once_v1($1::pg_catalog.text, $2::pg_catalog.text,"
+            + " NULL::pg_catalog.int8, $3::pg_catalog.int4)";
 
     /** Parameters: resource, operation, result. */
-    static final String REMEMBER = FenceFunction.REMEMBER.call();
+    static final String REMEMBER =
+            "SELECT fencing_guard_remember_v1($1::pg_catalog.text, $2::pg_catalog.text, $3::pg_catalog.text)";
 
     /** Parameters: age in seconds, maximum number of rows. */
-    static final String FORGET = "SELECT "
-            + FenceFunction.FORGET.on(
-                    "pg_catalog.make_interval(secs => " + parameter(1, "int8") + ")", parameter(2, "int4"));
+    static final String FORGET =
+            "SELECT fencing_guard_forget(pg_catalog.make_interval(secs => $1::pg_catalog.int8), $2::pg_catalog.int4)";
 
     /** Like {@link #CHECK}, with arrays. */
-    static final String CHECK_ALL = FenceFunction.CHECK_ALL.call();
+    static final String CHECK_ALL = "SELECT fencing_guard_check_all_v1($1::pg_catalog.text[], $2::pg_catalog.int8[],"
+            + " $3::pg_catalog.text[], $4::pg_catalog.int4, $5::pg_catalog.int4)";
 
     /**
      * Commits, but fails unless this transaction has passed a check. A plain COMMIT would silently roll back an aborted
      * transaction, and would commit an unguarded transaction that the work began. It has no parameters, so both
      * statements can be sent as one text.
      */
-    static final String COMMIT = FenceFunction.STILL_PASSED.call() + "; COMMIT";
+    static final String COMMIT = "CALL fencing_guard3_still_passed_v1(); COMMIT";
 
     /** Has no effect, but fails in an aborted transaction, which a COMMIT would roll back without an error. */
     static final String UNLESS_ABORTED = "UNLISTEN reactive_lock_commit";
@@ -91,10 +122,12 @@ final class FenceSql {
     static final String STILL_OPEN = "LOCK TABLE ONLY fencing_guard IN ACCESS SHARE MODE";
 
     /** Parameters: table, expression, lock timeout in milliseconds. */
-    static final String ENFORCE = FenceFunction.ENFORCE.call();
+    static final String ENFORCE = "SELECT fencing_guard_enforce($1::pg_catalog.text::pg_catalog.regclass,"
+            + " $2::pg_catalog.text, $3::pg_catalog.int4)";
 
     /** Parameters: table, lock timeout in milliseconds. */
-    static final String LIFT = FenceFunction.LIFT.call();
+    static final String LIFT =
+            "SELECT fencing_guard_lift($1::pg_catalog.text::pg_catalog.regclass, $2::pg_catalog.int4)";
 
     /**
      * The keep-alive statement. Its result is one row with a boolean that tells whether an open transaction has passed
@@ -125,7 +158,7 @@ final class FenceSql {
         return "WITH fencing_guard_work AS (\n" + statement.sql() + "\nRETURNING 1)\n"
                 + "SELECT CASE WHEN " + locked(statement.parameters(), lockTimeoutMillis)
                 + " THEN (SELECT pg_catalog.count(*) FROM fencing_guard_work)"
-                + " ELSE " + FenceFunction.EXPLAIN_REFUSAL.on(fence(statement.parameters())) + " END";
+                + " ELSE fencing_guard_explain_refusal_v1(" + fence(statement.parameters()) + ") END";
     }
 
     /**
@@ -137,8 +170,8 @@ final class FenceSql {
     private static String inside(WriteStatement statement, long lockTimeoutMillis) {
         String sql = statement.sql();
         String condition = sql.substring(statement.condition());
-        String check = "coalesce(" + locked(statement.parameters(), lockTimeoutMillis) + ", "
-                + FenceFunction.REFUSED.on(fence(statement.parameters())) + ")";
+        String check = "coalesce(" + locked(statement.parameters(), lockTimeoutMillis) + ", fencing_guard_refused_v1("
+                + fence(statement.parameters()) + "))";
         return condition.isEmpty()
                 ? sql + "\nWHERE " + check
                 : sql.substring(0, statement.condition()) + " " + check + " AND (" + condition + "\n)";
@@ -157,17 +190,14 @@ final class FenceSql {
                 + " FOR UPDATE)";
     }
 
-    private static String advance() {
-        return FenceFunction.ADVANCE_PREPARED.on(
-                parameter(1, "text"), parameter(2, "int8"), parameter(3, "text"), parameter(4, "int4"), "true");
-    }
-
-    private static String next(int array, String type) {
-        return "(" + parameter(array, type) + ")[place OPERATOR(pg_catalog.+) 1]";
+    /** Returns an always-true condition that sets the lock timeout if the session has none. */
+    static String limitLockWaits(String millis) {
+        return "CASE WHEN pg_catalog.current_setting('lock_timeout') OPERATOR(pg_catalog.=) '0'"
+                + " THEN pg_catalog.set_config('lock_timeout', " + millis + ", true) IS NOT NULL ELSE true END";
     }
 
     private static String fence(int parameters) {
-        return parameter(parameters + 1, "text") + ", " + parameter(parameters + 2, "int8") + ", "
-                + parameter(parameters + 3, "text");
+        return "$" + (parameters + 1) + "::pg_catalog.text, $" + (parameters + 2) + "::pg_catalog.int8, $"
+                + (parameters + 3) + "::pg_catalog.text";
     }
 }

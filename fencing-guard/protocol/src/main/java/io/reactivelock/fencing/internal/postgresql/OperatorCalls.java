@@ -1,7 +1,6 @@
 package io.reactivelock.fencing.internal.postgresql;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
-import static io.reactivelock.fencing.internal.postgresql.FenceFunction.parameter;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
@@ -20,8 +19,8 @@ import java.util.List;
  * no upgrade. The methods send nothing, and throw immediately for invalid arguments. Thread-safe.
  */
 final class OperatorCalls {
-    private static final String OF_RESOURCE = " WHERE resource OPERATOR(pg_catalog.=) " + parameter(1, "text");
-    private static final String UP_TO = parameter(2, "int8");
+    private static final String OF_RESOURCE = " WHERE resource OPERATOR(pg_catalog.=) $1::pg_catalog.text";
+    private static final String UP_TO = "$2::pg_catalog.int8";
     private static final String IF_HIGHER = "CASE WHEN token OPERATOR(pg_catalog.>) " + UP_TO + " THEN ";
 
     /**
@@ -31,7 +30,7 @@ final class OperatorCalls {
     private static final String FENCE_OFF = "UPDATE fencing_guard SET token = " + IF_HIGHER + "token ELSE " + UP_TO
             + " END, holder = " + IF_HIGHER + "holder ELSE '" + FencingGuard.NOBODY + "' END, advanced_at = "
             + IF_HIGHER + "advanced_at ELSE pg_catalog.now() END" + OF_RESOURCE
-            + " AND " + FenceFunction.limitLockWaits(parameter(3, "int4::pg_catalog.text"));
+            + " AND " + FenceSql.limitLockWaits("$3::pg_catalog.int4::pg_catalog.text");
 
     /** A standby cannot assign a transaction id, so it fails as it does for a write. */
     private static final String HIGHEST = "SELECT CASE WHEN pg_catalog.pg_is_in_recovery()"
@@ -39,19 +38,16 @@ final class OperatorCalls {
             + " ELSE coalesce((SELECT pg_catalog.concat(token, '@', holder) FROM fencing_guard" + OF_RESOURCE
             + "), '') END";
 
-    /** The row's xmax is the transaction that locks it. */
-    private static final String BLOCKER =
-            describeSession("backend_xid", "SELECT xmax FROM fencing_guard" + OF_RESOURCE);
+    /** The row's xmax is the transaction that locks it. Every role may read these columns. */
+    private static final String BLOCKER = "SELECT coalesce((SELECT"
+            + " pg_catalog.format('pid %s, user %L, application %L', pid, usename, application_name)"
+            + " FROM pg_catalog.pg_stat_activity WHERE backend_xid OPERATOR(pg_catalog.=)"
+            + " (SELECT xmax FROM fencing_guard" + OF_RESOURCE + ") LIMIT 1), '')";
+
+    private static final String END_STUCK =
+            "SELECT fencing_guard_end_stuck_v1($1::pg_catalog.text, $2::pg_catalog.int8)";
 
     private OperatorCalls() {}
-
-    /** Describes the session whose column equals the query's result. Every role may read these columns. */
-    private static String describeSession(String column, String query) {
-        return "SELECT coalesce((SELECT"
-                + " pg_catalog.format('pid %s, user %L, application %L', pid, usename, application_name)"
-                + " FROM pg_catalog.pg_stat_activity WHERE " + column + " OPERATOR(pg_catalog.=) (" + query
-                + ") LIMIT 1), '')";
-    }
 
     /**
      * Terminates an earlier holder's session, if it has locked the fence and has stopped in the middle of a request or
@@ -59,8 +55,7 @@ final class OperatorCalls {
      * session if the database has the routine {@code fencing_guard_ends_no_session()}.
      */
     static FenceCall endStuck(String resource, FencingToken token) {
-        return new FenceCall(
-                "search for a stuck holder", FenceFunction.END_STUCK.call(), 0, List.of(resource, token.value()));
+        return new FenceCall("search for a stuck holder", END_STUCK, 0, List.of(resource, token.value()));
     }
 
     /** Rejects all tokens up to a value. The update count is 1, or 0 if the resource has no committed fence. */

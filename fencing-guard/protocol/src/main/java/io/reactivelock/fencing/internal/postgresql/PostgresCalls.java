@@ -27,7 +27,7 @@ final class PostgresCalls {
             "verifySchema",
             FenceSql.VERIFY,
             0,
-            List.of(new String[] {"fencing_guard", "fencing_guard_operation"}, FenceFunction.signatures()));
+            List.of(new String[] {"fencing_guard", "fencing_guard_operation"}, FenceSql.ROUTINES.split("\n")));
 
     private final TextCache<FencedStatement> statements;
     private final Integer lockTimeoutMillis;
