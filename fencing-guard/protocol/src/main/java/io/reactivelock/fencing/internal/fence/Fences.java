@@ -44,6 +44,9 @@ public interface Fences {
                 : token.holder().toString();
     }
 
+    /** Throws unless this database can store the name of a resource or an operation. */
+    void requireName(String what, String name);
+
     Mono<Void> createSchema();
 
     Mono<Void> verifySchema();

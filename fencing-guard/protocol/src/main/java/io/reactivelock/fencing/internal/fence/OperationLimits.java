@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * The limits of operations that run once, for drivers. They are the same on every database. Each method throws {@link
- * IllegalArgumentException} for a value outside its limit. Thread-safe.
+ * The limits of operations that run once. They are the same on every database. Each method throws
+ * {@link IllegalArgumentException} for a value outside its limit. Thread-safe.
  */
 public final class OperationLimits {
     /** As hexadecimal text, this much ASCII fits the 16 MiB that MariaDB accepts in one packet by default. */
@@ -42,16 +42,17 @@ public final class OperationLimits {
     }
 
     /**
-     * Checks the length of a result.
+     * Checks the length of a result, and returns that result.
      *
      * @param result the result to store
      * @param maxResult the most characters of the result
      */
-    public static void requireResult(String result, int maxResult) {
+    public static String requireResult(String result, int maxResult) {
         if (result.length() > maxResult) {
             throw new IllegalArgumentException("result must have at most " + maxResult + " characters, but had "
                     + result.length() + "; store it in your own table");
         }
+        return result;
     }
 
     /**

@@ -4,23 +4,19 @@ import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.Isolation;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
 import java.time.Duration;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
  * The database-specific statements for the table of operation ids, with which {@code SqlOnce} makes work take effect
- * only once. A consumer is a namespace of ids. Any thread may call it, and invalid arguments throw at once.
+ * only once. A consumer is a namespace of ids. Any thread may call it, with arguments that it has validated.
  */
 public interface Operations {
-    /**
-     * Returns a factory for the operations of a consumer, which validates the consumer and the id at each call. Each
-     * waits up to {@code maxWait} for a running attempt.
-     */
-    Function<String, Operation> of(String consumer, Duration maxWait);
+    /** Returns the statements of an id, which wait up to {@code maxWait} for a running attempt. */
+    Operation of(String description, String consumer, String id, Duration maxWait);
 
     /** Deletes up to {@code limit} old ids of a consumer, or of all consumers for null, and emits their number. */
-    Mono<Long> forget(@Nullable String consumer, Duration age, int limit);
+    Mono<Long> forget(String description, @Nullable String consumer, long ageSeconds, int limit);
 
     /**
      * Returns whether {@link Operation#open} may have lost a race with another attempt, and can be retried. That shows
@@ -41,11 +37,13 @@ public interface Operations {
          */
         Mono<Start> open(GuardTransaction<?> transaction, Isolation level);
 
-        /** Stores the result, or fails if it has more than {@code maxResult} characters. */
-        Mono<?> store(MonitoredSession<?> monitored, String result, int maxResult);
+        /** Stores the result in the transaction that has stored the id. */
+        Mono<?> store(MonitoredSession<?> monitored, String result);
 
         /** Stores the result of a transaction at any isolation level, with its commit if that saves a round trip. */
-        Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult);
+        default Mono<?> storeLast(GuardTransaction<?> transaction, String result) {
+            return store(transaction.monitored(), result);
+        }
 
         /** Emits the committed result, if there is one. It waits for no attempt, and needs no transaction. */
         Mono<String> lookUp(MonitoredSession<?> monitored);

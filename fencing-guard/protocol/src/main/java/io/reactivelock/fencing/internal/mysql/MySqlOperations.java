@@ -1,22 +1,18 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import static io.reactivelock.fencing.FencingGuardException.excerpt;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.Isolation;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
-import io.reactivelock.fencing.internal.fence.OperationLimits;
 import io.reactivelock.fencing.internal.fence.Operations;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
-import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -63,11 +59,8 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
             ON done.resource = oldest.resource AND done.operation = oldest.operation""";
 
     @Override
-    public Function<String, Operation> of(String consumer, Duration maxWait) {
-        return id -> {
-            List<Object> key = List.of(MySqlArguments.name("resource", consumer), MySqlArguments.name("operation", id));
-            return new Id(dialect, "operation '" + excerpt(id) + "' of '" + excerpt(consumer) + "'", key, maxWait);
-        };
+    public Operation of(String description, String consumer, String id, Duration maxWait) {
+        return new Id(dialect, description, List.of(MySqlArguments.hex(consumer), MySqlArguments.hex(id)), maxWait);
     }
 
     /** One operation. Its key is the consumer and the ID, both in hexadecimal. */
@@ -116,11 +109,10 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
 
         /**
          * Stores the result. Outside strict mode the server silently truncates a long one, so a query checks its
-         * length.
+         * length. It cannot travel with the commit, which a failed statement would not stop.
          */
         @Override
-        public Mono<?> store(MonitoredSession<?> session, String result, int maxResult) {
-            OperationLimits.requireResult(result, maxResult);
+        public Mono<?> store(MonitoredSession<?> session, String result) {
             String hex = MySqlArguments.hex(result);
             long bytes = hex.length() / 2;
             String context = "result of " + description;
@@ -133,14 +125,6 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
                     .filter(found -> !found.rows().isEmpty())
                     .flatMap(isCut -> Mono.error(MySqlErrors.resultTooLong(context, null)))
                     .onErrorMap(e -> dialect.errors().translateGuardError(context, Stage.OPEN, e));
-        }
-
-        /**
-         * Stores the result before the commit is sent, because on MySQL a failed statement would not stop that commit.
-         */
-        @Override
-        public Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult) {
-            return store(transaction.monitored(), result, maxResult);
         }
 
         /** Emits the stored result, or nothing if the ID is unknown, has no result, or its row is locked. */
@@ -159,12 +143,10 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
 
     /** Deletes up to {@code most} old IDs of a consumer, or of all consumers for null, and emits their number. */
     @Override
-    public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
+    public Mono<Long> forget(String description, @Nullable String consumer, long ageSeconds, int most) {
         // The consumer is a literal, so that the driver does not need to prepare the statement.
-        String filter = consumer == null ? "" : " AND resource = X'" + MySqlArguments.name("resource", consumer) + "'";
-        String owner = consumer == null ? "" : " of '" + excerpt(consumer) + "'";
-        String description = "deletion of operations" + owner + " older than " + Texts.duration(age);
-        Sql delete = Sql.of(FORGET.formatted(OperationLimits.ageInSeconds(age), filter, most));
+        String filter = consumer == null ? "" : " AND resource = X'" + MySqlArguments.hex(consumer) + "'";
+        Sql delete = Sql.of(FORGET.formatted(ageSeconds, filter, most));
         return runner.run(
                 dialect.unfenced(description, Isolation.READ_COMMITTED),
                 transaction -> MySqlUpdateRunner.count(transaction.monitored(), delete)

@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.internal.once;
 
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+
 import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.Isolation;
@@ -9,6 +11,7 @@ import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.fencing.internal.fence.OperationLimits;
 import io.reactivelock.fencing.internal.fence.Operations;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -39,7 +42,7 @@ public final class SqlOnce<C> {
     private final Operations operations;
     private final String consumer;
     private final boolean translatesConnectionLoss;
-    private final Function<String, Operations.Operation> ids;
+    private final Duration maxWait;
     private final int maxResult;
 
     /**
@@ -54,36 +57,36 @@ public final class SqlOnce<C> {
         this.operations = Dialects.operations(runner);
         this.consumer = consumer;
         this.translatesConnectionLoss = translatesConnectionLoss;
-        this.ids = operations.of(consumer, runner.options().lockTimeout());
+        this.maxWait = runner.options().lockTimeout();
         this.maxResult = FenceLimits.MAX_RESULT;
-        var _ = ids.apply("any"); // validates the consumer name
+        leases.fences().requireName("resource", consumer);
     }
 
-    private SqlOnce(SqlOnce<C> other, Function<String, Operations.Operation> ids, int maxResult) {
+    private SqlOnce(SqlOnce<C> other, Duration maxWait, int maxResult) {
         this.runner = other.runner;
         this.leases = other.leases;
         this.operations = other.operations;
         this.consumer = other.consumer;
         this.translatesConnectionLoss = other.translatesConnectionLoss;
-        this.ids = ids;
+        this.maxWait = maxWait;
         this.maxResult = maxResult;
     }
 
     public SqlOnce<C> maxWait(Duration value) {
         OperationLimits.requireMaxWait(value, runner.options().replyTimeout());
-        return new SqlOnce<>(this, operations.of(consumer, value), maxResult);
+        return new SqlOnce<>(this, value, maxResult);
     }
 
     public SqlOnce<C> maxResult(int value) {
         OperationLimits.requireMaxResult(value);
-        return new SqlOnce<>(this, ids, value);
+        return new SqlOnce<>(this, maxWait, value);
     }
 
     /** Runs the work in a new transaction, or completes empty if the id is already stored. */
     public <T> Mono<T> run(String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         return inNewTransaction(
-                ids.apply(operation),
+                idOf(operation),
                 Isolation.READ_COMMITTED,
                 MAX_RETRIES,
                 (transaction, start) -> start.isFirst() ? runWork(transaction, work) : Mono.empty());
@@ -91,7 +94,7 @@ public final class SqlOnce<C> {
 
     public <T> Mono<T> run(C connection, String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        Operations.Operation id = ids.apply(operation);
+        Operations.Operation id = idOf(operation);
         return runner.inCallerTransaction(connection, id.description(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst() ? GuardTransaction.firstValue(connection, work) : Mono.empty());
@@ -103,7 +106,7 @@ public final class SqlOnce<C> {
      */
     public Mono<String> remember(String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
-        Operations.Operation id = ids.apply(operation);
+        Operations.Operation id = idOf(operation);
         return inNewTransaction(
                 id,
                 Isolation.READ_COMMITTED,
@@ -117,7 +120,7 @@ public final class SqlOnce<C> {
     public Mono<String> remember(
             C connection, String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
-        Operations.Operation id = ids.apply(operation);
+        Operations.Operation id = idOf(operation);
         return runner.inCallerTransaction(connection, id.description(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst()
@@ -132,7 +135,7 @@ public final class SqlOnce<C> {
      * call.
      */
     public Mono<String> serve(String operation, BiFunction<? super C, RestartableTransaction, Mono<String>> handler) {
-        Operations.Operation id = ids.apply(operation);
+        Operations.Operation id = idOf(operation);
         return inNewTransaction(id, Isolation.SESSION, MAX_RETRIES, (transaction, start) -> {
             if (!start.isFirst()) {
                 return Mono.justOrEmpty(start.result());
@@ -142,7 +145,7 @@ public final class SqlOnce<C> {
             return this.<String>runWork(transaction, connection -> handler.apply(connection, restartable))
                     .single()
                     .delayUntil(result -> restartable.requireId())
-                    .delayUntil(result -> id.storeLast(transaction, result, maxResult));
+                    .delayUntil(result -> id.storeLast(transaction, OperationLimits.requireResult(result, maxResult)));
         });
     }
 
@@ -159,23 +162,32 @@ public final class SqlOnce<C> {
      * committed, which does not prove that the operation has not run.
      */
     public Mono<String> lookUp(String operation) {
-        Operations.Operation id = ids.apply(operation);
+        Operations.Operation id = idOf(operation);
         return runner.query(id.description(), id::lookUp);
     }
 
     /** Deletes the old ids of all consumers, and emits their number. */
     public Mono<Long> forgetAllConsumers(Duration age) {
-        return inBatches(operations.forget(null, age, BATCH_SIZE));
+        return forget(null, age);
     }
 
     /** Deletes the old ids of this consumer, and emits their number. */
     public Mono<Long> forgetOwn(Duration age) {
-        return inBatches(operations.forget(consumer, age, BATCH_SIZE));
+        return forget(consumer, age);
     }
 
-    private static Mono<Long> inBatches(Mono<Long> batch) {
+    private Mono<Long> forget(@Nullable String owner, Duration age) {
+        String ofOwner = owner == null ? "" : " of '" + excerpt(owner) + "'";
+        String description = "deletion of operations" + ofOwner + " older than " + Texts.duration(age);
+        Mono<Long> batch = operations.forget(description, owner, OperationLimits.ageInSeconds(age), BATCH_SIZE);
         return batch.expand(forgotten -> forgotten < BATCH_SIZE ? Mono.empty() : batch)
                 .reduce(0L, Long::sum);
+    }
+
+    private Operations.Operation idOf(String operation) {
+        leases.fences().requireName("operation", operation);
+        String description = "operation '" + excerpt(operation) + "' of '" + excerpt(consumer) + "'";
+        return operations.of(description, consumer, operation, maxWait);
     }
 
     private <T> Mono<T> runWork(
@@ -187,7 +199,8 @@ public final class SqlOnce<C> {
     }
 
     private Mono<String> store(MonitoredSession<?> monitored, Operations.Operation id, String result) {
-        return id.store(monitored, result, maxResult).thenReturn(result);
+        OperationLimits.requireResult(result, maxResult);
+        return id.store(monitored, result).thenReturn(result);
     }
 
     /**

@@ -89,7 +89,10 @@ final class FenceSql {
     static final String CHECK_ONCE = "SELECT fencing_guard_check_once_v1(" + LEASE
             + ", $4::pg_catalog.text, $5::pg_catalog.int4, $6::pg_catalog.int4)";
 
-    /** Parameters: resource, operation, lock timeout in milliseconds. */
+    /**
+     * Records an operation without a token. Its row has a boolean, which is true to run the operation, and the result
+     * of one that is done. Parameters: resource, operation, lock timeout in milliseconds.
+     */
     static final String ONCE = "SELECT * FROM fencing_guard_once_v1($1::pg_catalog.text, $2::pg_catalog.text,"
             + " NULL::pg_catalog.int8, $3::pg_catalog.int4)";
 

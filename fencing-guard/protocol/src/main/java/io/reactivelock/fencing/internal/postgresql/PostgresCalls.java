@@ -6,13 +6,10 @@ import static io.reactivelock.fencing.internal.fence.Fences.holder;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.fence.FenceLimits;
-import io.reactivelock.fencing.internal.fence.OperationLimits;
 import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.fencing.postgresql.internal.PostgresNames;
 import io.reactivelock.fencing.postgresql.internal.PostgresSchema;
 import io.reactivelock.shared.internal.TextCache;
-import io.reactivelock.shared.internal.Texts;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -109,27 +106,6 @@ final class PostgresCalls {
                 FenceSql.CHECK_ONCE,
                 0,
                 List.of(resource, token.value(), holder(token), operation, lockTimeoutMillis, idleTimeoutMillis));
-    }
-
-    /**
-     * Records an operation without a token, in the transaction that runs it. Its row has a boolean, which is true to
-     * run the operation, and the {@linkplain OperationCalls#remember stored result} of one that is done.
-     */
-    FenceCall once(String resource, String operation) {
-        PostgresNames.requireName("resource", resource);
-        PostgresNames.requireName("operation", operation);
-        return new FenceCall(
-                "operation '" + excerpt(operation) + "' of '" + excerpt(resource) + "'",
-                FenceSql.ONCE,
-                0,
-                List.of(resource, operation, lockTimeoutMillis));
-    }
-
-    /** Deletes old operations of all resources, oldest first. Its row has their number. */
-    static FenceCall forget(Duration age, int most) {
-        long seconds = OperationLimits.ageInSeconds(age);
-        return new FenceCall(
-                "deletion of operations older than " + Texts.duration(age), FenceSql.FORGET, 0, List.of(seconds, most));
     }
 
     /** One {@link #check(String, FencingToken)} for several resources. */

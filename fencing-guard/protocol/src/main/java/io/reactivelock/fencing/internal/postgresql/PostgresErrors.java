@@ -116,7 +116,7 @@ public final class PostgresErrors implements DatabaseErrors {
     }
 
     /**
-     * Translates the lock timeout of {@link PostgresCalls#once}. Call it before {@link #translateGuardError}.
+     * Translates the lock timeout of {@link FenceSql#ONCE}. Call it before {@link #translateGuardError}.
      *
      * @param what the description of the operation
      * @param error any error

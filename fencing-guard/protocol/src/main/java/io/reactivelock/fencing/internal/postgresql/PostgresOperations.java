@@ -4,15 +4,12 @@ import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.Isolation;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
-import io.reactivelock.fencing.internal.fence.OperationLimits;
 import io.reactivelock.fencing.internal.fence.Operations;
-import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -39,31 +36,37 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
             + " AND operation OPERATOR(pg_catalog.=) fencing_guard_operation_name($2::pg_catalog.text)"
             + " AND result IS NOT NULL";
 
-    /** Returns a factory for one consumer's operations. The first call in a JVM blocks to read the SQL script. */
+    /** Deletes the oldest ids of a consumer. It skips locked rows, so that it does not wait for a concurrent call. */
+    private static final String FORGET_OWN = """
+            WITH deleted AS (
+                DELETE FROM fencing_guard_operation WHERE ctid OPERATOR(pg_catalog.=) ANY (ARRAY(
+                    SELECT ctid FROM fencing_guard_operation WHERE resource OPERATOR(pg_catalog.=) $1::pg_catalog.text
+                    AND done_at OPERATOR(pg_catalog.<)
+                        (pg_catalog.now() OPERATOR(pg_catalog.-) pg_catalog.make_interval(secs => $2::pg_catalog.int8))
+                    ORDER BY done_at LIMIT $3::pg_catalog.int4 FOR UPDATE SKIP LOCKED))
+                RETURNING 1)
+            SELECT pg_catalog.count(*) FROM deleted""";
+
     @Override
-    public Function<String, Operation> of(String consumer, Duration maxWait) {
-        PostgresCalls fence = PostgresCalls.create(runner.options().lockTimeout(maxWait));
-        return id -> new StoredOperation(dialect, consumer, id, fence.once(consumer, id));
+    public Operation of(String description, String consumer, String id, Duration maxWait) {
+        return new StoredOperation(dialect, description, consumer, id, (int) maxWait.toMillis());
     }
 
-    private record StoredOperation(PostgresDialect dialect, String consumer, String id, FenceCall once)
+    private record StoredOperation(
+            PostgresDialect dialect, String description, String consumer, String id, int maxWaitMillis)
             implements Operation {
         @Override
-        public String description() {
-            return once.what();
-        }
-
-        @Override
         public Mono<Start> begin(MonitoredSession<?> monitored) {
-            return started(monitored.row(once));
+            return started(monitored.row(new Sql(FenceSql.ONCE, List.of(consumer, id, maxWaitMillis), false)));
         }
 
         /** Pipelines BEGIN and the insert of the id, which can save a round trip. {@link #IF_OPEN} makes that safe. */
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
+            Sql once = new Sql(FenceSql.ONCE + IF_OPEN, List.of(consumer, id, maxWaitMillis), false);
             return started(MonitoredSession.pipeline(
                     dialect.unfenced(description(), level).open().apply(transaction),
-                    transaction.monitored().row(new Sql(once.sql() + IF_OPEN, once.parameters(), false))));
+                    transaction.monitored().row(once)));
         }
 
         private Mono<Start> started(Mono<Reply> call) {
@@ -74,9 +77,10 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         }
 
         @Override
-        public Mono<?> store(MonitoredSession<?> monitored, String result, int maxResult) {
-            FenceCall call = OperationCalls.remember(consumer, id, result, maxResult);
-            return monitored.send(call).onErrorMap(e -> dialect.errors.translateGuardError(call.what(), Stage.OPEN, e));
+        public Mono<?> store(MonitoredSession<?> monitored, String result) {
+            return monitored
+                    .send(new Sql(FenceSql.REMEMBER, List.of(consumer, id, result), false))
+                    .onErrorMap(e -> dialect.errors.translateGuardError("result of " + description, Stage.OPEN, e));
         }
 
         /**
@@ -84,8 +88,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
          * statement aborts the transaction.
          */
         @Override
-        public Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult) {
-            OperationLimits.requireResult(result, maxResult);
+        public Mono<?> storeLast(GuardTransaction<?> transaction, String result) {
             transaction.sendWithCommit(new PostgresScript()
                     .add(STORE, List.of(consumer, id, result))
                     .toSql(false));
@@ -104,12 +107,13 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
 
     /** Deletes up to {@code most} old operations, and emits their number. A null consumer means all consumers. */
     @Override
-    public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
-        FenceCall call =
-                consumer == null ? PostgresCalls.forget(age, most) : OperationCalls.forget(consumer, age, most);
+    public Mono<Long> forget(String description, @Nullable String consumer, long ageSeconds, int most) {
+        Sql delete = consumer == null
+                ? new Sql(FenceSql.FORGET, List.of(ageSeconds, most), false)
+                : new Sql(FORGET_OWN, List.of(consumer, ageSeconds, most), false);
         return runner.execute(
-                call.what(),
-                monitored -> PostgresDialect.confirmed(call.what(), monitored.row(call))
+                description,
+                monitored -> PostgresDialect.confirmed(description, monitored.row(delete))
                         .map(Reply::number));
     }
 

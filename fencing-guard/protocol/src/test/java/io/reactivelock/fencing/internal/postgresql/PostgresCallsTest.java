@@ -8,7 +8,6 @@ import io.reactivelock.Holder;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.fencing.internal.session.FenceCall;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -39,10 +38,6 @@ class PostgresCallsTest {
                 fence -> fence.check("a", TOKEN),
                 fence -> fence.check(BulkAdvanceTest.tokens(FenceLimits.MAX_RESOURCES)),
                 fence -> fence.checkOnce("a", TOKEN, "payment"),
-                fence -> fence.once("a", "payment"),
-                fence -> OperationCalls.remember(
-                        "a", "payment", "x".repeat(FenceLimits.MAX_RESULT), FenceLimits.MAX_RESULT),
-                fence -> PostgresCalls.forget(Duration.ofSeconds(1), 100),
                 fence -> fence.update("a", TOKEN, UPDATE),
                 fence -> fence.update("a", TOKEN, "INSERT INTO account VALUES ($1)"),
                 fence -> fence.confirm("a", TOKEN));
@@ -71,8 +66,6 @@ class PostgresCallsTest {
                 (fence, name) -> fence.check(Map.of(name, TOKEN)),
                 (fence, name) -> fence.checkOnce(name, TOKEN, "payment"),
                 (fence, name) -> fence.checkOnce("a", TOKEN, name),
-                (fence, name) -> fence.once(name, "payment"),
-                (fence, name) -> fence.once("a", name),
                 (fence, name) -> fence.write(name, TOKEN),
                 (fence, name) -> fence.update(name, TOKEN, UPDATE),
                 (fence, name) -> fence.confirm(name, TOKEN));
@@ -93,10 +86,6 @@ class PostgresCallsTest {
         assertThatIllegalArgumentException().isThrownBy(() -> fence.check(Map.of()));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> fence.check(BulkAdvanceTest.tokens(FenceLimits.MAX_RESOURCES + 1)));
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> OperationCalls.remember(
-                        "a", "payment", "x".repeat(FenceLimits.MAX_RESULT + 1), FenceLimits.MAX_RESULT));
-        assertThatIllegalArgumentException().isThrownBy(() -> PostgresCalls.forget(Duration.ofMillis(999), 100));
         assertThatIllegalArgumentException().isThrownBy(() -> fence.enforce("account", ""));
     }
 
