@@ -46,7 +46,7 @@
       <properties>
         <pit.report>guard-postgresql</pit.report>
         <!-- The other classes need a server, so the modules of the drivers test them. -->
-        <targetClasses>*.BulkAdvance,*.FenceArguments,*.FenceSql,*.FencedStatement*,*.Lexemes,*.OperatorCalls,*.OwnTransaction,*.PostgresErrors,*.PostgresCalls,*.PresentedTokens,*.WriteStatement*,*.HolderSilence,*.OperationLimits,*.FenceCall,*.FenceErrors</targetClasses>
+        <targetClasses>*.FenceSql,*.FencedStatement*,*.Lexemes,*.PostgresErrors,*.WriteStatement*,*.OperationLimits,*.FenceLimits,*.FenceErrors</targetClasses>
         <targetTests>io.reactivelock.fencing.internal.*</targetTests>
       </properties>
       <build>

@@ -70,8 +70,8 @@ class FencedPlanTest {
                 "UPDATE stock SET part = 1 WHERE sku = $1 AND part = 0",
             })
     void evaluatesTheFenceOnceBeforeTheFirstRow(String sql) throws SQLException { // E1, E15
-        String fenced = SentSql.update("order:1", TOKEN, sql).sql();
-        int parameters = SentSql.update("order:1", TOKEN, sql).first();
+        String fenced = SentSql.update(sql).sql();
+        int parameters = SentSql.update(sql).first();
         try (Statement statement = connection.createStatement()) {
             statement.execute("PREPARE fenced AS " + fenced);
             for (String mode : List.of("force_custom_plan", "force_generic_plan")) {

@@ -3,7 +3,6 @@ package io.reactivelock.fencing.r2dbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.postgresql.SentSql;
 import io.reactivelock.testservers.PostgresExtension;
 import io.reactivelock.testservers.PostgresServer;
@@ -30,8 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LexerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
-
-    private static final FencingToken TOKEN = Database.token(1);
 
     /** White space and comments between two parts of a statement. A $7 in a comment is no parameter. */
     private static final List<String> BETWEEN = List.of(
@@ -129,7 +126,7 @@ class LexerTest {
             try (ResultSet asked =
                     statement.executeQuery("SELECT cardinality(parameter_types) FROM pg_prepared_statements")) {
                 assertThat(asked.next()).isTrue();
-                assertThat(SentSql.update("order:1", TOKEN, sql).first()).isEqualTo(asked.getInt(1));
+                assertThat(SentSql.update(sql).first()).isEqualTo(asked.getInt(1));
             } finally {
                 statement.execute("DEALLOCATE ALL");
             }
@@ -149,7 +146,7 @@ class LexerTest {
                 "UPDATE log SET op = '')",
             })
     void rejectsSqlThatTheServerCannotParse(String sql) throws SQLException { // E5
-        assertThatThrownBy(() -> SentSql.update("order:1", TOKEN, sql)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> SentSql.update(sql)).isInstanceOf(IllegalArgumentException.class);
         try (Statement statement = connection.createStatement()) {
             assertThatThrownBy(() -> statement.execute("PREPARE asked AS " + sql))
                     .isInstanceOf(SQLException.class);

@@ -193,7 +193,7 @@ class StaleWritesTest {
     }
 
     private static String inLoop(String sql) {
-        return SentSql.update("order:1", token(1), sql)
+        return SentSql.update(sql)
                 .sql()
                 .replace("$1", "p_resource")
                 .replace("$2", "p_token")

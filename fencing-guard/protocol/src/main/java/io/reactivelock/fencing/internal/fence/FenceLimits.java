@@ -15,4 +15,10 @@ public final class FenceLimits {
     public static final int MAX_RESULT = 10_000;
 
     private FenceLimits() {}
+
+    public static void requireToken(String what, long value) {
+        if (value < 1 || value > MAX_TOKEN) {
+            throw new IllegalArgumentException(what + " must be 1 to " + MAX_TOKEN + ", but was " + value);
+        }
+    }
 }

@@ -8,8 +8,8 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
-import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.shared.internal.tokens.KnownTokens;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ import reactor.core.publisher.Mono;
  */
 public record FenceReader(Function<List<String>, Mono<Reply>> highestTokens) {
 
-    public FenceReader(MonitoredSession<?> session, Function<List<String>, FenceCall> query) {
+    public FenceReader(MonitoredSession<?> session, Function<List<String>, Sql> query) {
         this(resources -> session.row(query.apply(resources)));
     }
 

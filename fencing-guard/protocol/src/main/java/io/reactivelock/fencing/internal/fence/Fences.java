@@ -1,38 +1,33 @@
 package io.reactivelock.fencing.internal.fence;
 
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.call.SessionState;
-import io.reactivelock.fencing.internal.session.FenceCall;
+import io.reactivelock.fencing.internal.session.Sql;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
  * The database-specific implementation of the guard's methods, which {@code R2dbcFencingGuard} documents. A fence is
- * the row with a resource's highest token. {@code SqlGuard} calls this interface from any thread. Invalid arguments
- * throw at once, and nothing is sent before a subscription.
+ * the row with a resource's highest token. {@code SqlGuard} calls this interface from any thread, and nothing is sent
+ * before a subscription. A method with a description, which names the call in error messages, relies on its caller for
+ * valid names and tokens. The others throw at once for an invalid argument.
  */
 public interface Fences {
     /** Replaces a token's zero holder, which would match a row after {@code fenceOff}. The bytes spell "nobody". */
     String PRESENTED_NOBODY = "000000000000000000006e6f626f6479";
-
-    /** A call that waits for a fence, with its description for error messages. */
-    record Call<T>(String description, Mono<T> result) {}
-
-    /** Describes a call for several resources, given its description for the first of them. */
-    static String describe(String ofFirst, int resources) {
-        return resources == 1 ? ofFirst : ofFirst + " and " + (resources - 1) + " more";
-    }
 
     /**
      * Returns the holder to send, in hexadecimal. It replaces the zero holder, which a token from another source can
@@ -46,6 +41,27 @@ public interface Fences {
 
     /** Throws unless this database can store the name of a resource or an operation. */
     void requireName(String what, String name);
+
+    /** Throws unless this database can check the token for the resource. */
+    default void require(String resource, FencingToken token) {
+        Objects.requireNonNull(token, "token");
+        requireName("resource", resource);
+        token.requireFor(resource);
+        FenceLimits.requireToken("token", token.value());
+    }
+
+    /** Validates the tokens of a call, and returns its description. The action is a phrase such as "check of". */
+    default String describe(String action, SortedMap<String, FencingToken> tokens) {
+        return describe(action, "with", tokens);
+    }
+
+    /** Names only the first resource, because 10,000 names can take megabytes. */
+    default String describe(String action, String preposition, SortedMap<String, FencingToken> tokens) {
+        tokens.forEach(this::require);
+        long token = tokens.firstEntry().getValue().value();
+        String first = action + " resource '" + excerpt(tokens.firstKey()) + "' " + preposition + " token " + token;
+        return tokens.size() == 1 ? first : first + " and " + (tokens.size() - 1) + " more";
+    }
 
     Mono<Void> createSchema();
 
@@ -97,27 +113,22 @@ public interface Fences {
      * Makes a resource's fence reject all tokens up to a value. Emits true, or false if the resource has no fence, in
      * which case none is created.
      */
-    Call<Boolean> fenceOff(String resource, long upTo);
+    Mono<Boolean> fenceOff(String description, String resource, long upTo);
 
     /** Emits the token and its holder as {@code token@holder}, or an empty string if the resource has no fence. */
-    Mono<String> highestToken(String resource);
+    Mono<String> highestToken(String description, String resource);
 
     /**
      * Returns a query for the values of {@link #highestToken}, in the order of the resources and separated by commas. It
      * waits for no write of their holders.
      */
-    FenceCall highestTokensQuery(List<String> resources);
+    Sql highestTokensQuery(List<String> resources);
 
-    /** Checks a token inside a caller's transaction. */
-    Mono<Void> check(MonitoredSession<?> session, String resource, FencingToken token);
-
-    Mono<Void> check(MonitoredSession<?> session, Map<String, FencingToken> tokens);
+    /** Checks tokens inside a caller's transaction, and locks their fences until it ends. */
+    Mono<Void> check(MonitoredSession<?> session, String description, SortedMap<String, FencingToken> tokens);
 
     /** Checks shared leases inside a caller's transaction, and keeps their fences from rising until it ends. */
     Mono<Void> checkShared(MonitoredSession<?> session, String description, SortedMap<String, FencingToken> tokens);
-
-    /** Validates the arguments of a guarded transaction, and returns its description. */
-    String describeWrite(SortedMap<String, FencingToken> tokens, @Nullable String operation);
 
     /**
      * Sends the opening request of a guarded transaction: commits the due advances, begins, and checks the exclusive
@@ -142,5 +153,5 @@ public interface Fences {
     void requireWrite(String sql);
 
     /** Combines a user's statement with the check of its token. */
-    Update update(String resource, FencingToken token, String sql);
+    Update update(String description, String resource, FencingToken token, String sql);
 }

@@ -3,7 +3,6 @@ package io.reactivelock.fencing.internal.fence;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession;
@@ -14,7 +13,6 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -29,11 +27,16 @@ import reactor.util.context.ContextView;
  * waits for another service is just as idle. It therefore sends a small statement from time to time, but only while its
  * lease is valid, and for at most the {@code idleInTransactionTimeout}.
  *
- * @param silence the idle timeout and the keep-alive schedule, or null if the guard knows no lease
+ * @param limit how long an idle holder may block its successor. That is the time that its lease had left, raised to a
+ *     second and then capped at the configured idle timeout. Without a known lease, it is that timeout
+ * @param count the maximum number of keep-alives; 0 if the limit is the configured idle timeout
  * @param remaining the time that the lease has left
  */
-public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) {
-    private static final KeepAlive NONE = new KeepAlive(null, () -> Duration.ZERO);
+public record KeepAlive(Duration limit, long count, Supplier<Duration> remaining) {
+    /** Garbage collection or a slow network can cause shorter gaps, so they do not count as a pause. */
+    private static final Duration SHORTEST = Duration.ofSeconds(1);
+
+    private static final int COUNT_WITHIN_LIMIT = 3;
 
     /**
      * Returns the timer for {@link #start}, which the transactions of a guard share. Its length is below the shortest
@@ -48,15 +51,23 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
      * known, the result sends nothing and keeps the configured idle timeout.
      */
     public static KeepAlive of(ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
-        Supplier<Duration> first = null;
+        Supplier<Duration> first = options::idleInTransactionTimeout;
         for (FencingToken token : tokens) {
             Supplier<Duration> lease =
                     leaseOf(context, token).map(KeepAlive::remainingOf).orElse(null);
-            if (lease != null && (first == null || lease.get().compareTo(first.get()) < 0)) {
+            if (lease != null && lease.get().compareTo(first.get()) < 0) {
                 first = lease;
             }
         }
-        return first == null ? NONE : new KeepAlive(HolderSilence.of(first.get(), options), first);
+        return of(first, options.idleInTransactionTimeout());
+    }
+
+    static KeepAlive of(Supplier<Duration> remaining, Duration longest) {
+        Duration left = remaining.get();
+        Duration limit = left.compareTo(SHORTEST) < 0 ? SHORTEST : left;
+        return limit.compareTo(longest) < 0
+                ? new KeepAlive(limit, longest.toNanos() / (limit.toNanos() / COUNT_WITHIN_LIMIT), remaining)
+                : new KeepAlive(longest, 0, remaining);
     }
 
     /** Finds the lease of a token in a Context. A token for any resource can only belong to the innermost one. */
@@ -75,35 +86,21 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
         };
     }
 
-    /** Returns a check with the idle timeout that the lease allows. */
-    public FenceCall limited(FenceCall check) {
-        return silence == null ? check : silence.in(check);
-    }
-
     /**
-     * Returns how long an idle holder may block its successor. That is the lease time that remained at {@link #of},
-     * raised to at least a second and then capped at the configured idle timeout. Without a known lease, it is that
-     * timeout.
-     */
-    public Duration limit(FencingGuardOptions options) {
-        return silence == null ? options.idleInTransactionTimeout() : silence.limit();
-    }
-
-    /**
-     * Sends keep-alives while the lease is valid and the transaction is open, up to the number that the schedule
-     * allows, which can be zero. They have no reply timeout, because they queue behind the work's statements, and
-     * {@code cache()} lets one that is in flight finish after disposal.
+     * Sends keep-alives while the lease is valid and the transaction is open, up to their {@link #count}. They have no
+     * reply timeout, because they queue behind the work's statements, and {@code cache()} lets one that is in flight
+     * finish after disposal.
      *
      * @param isOpen tells from a reply to {@code sql} whether the transaction is still open
      */
     public Disposable start(ReplyTimeouts timer, SqlSession<?> session, String sql, Predicate<Reply> isOpen) {
-        HolderSilence allowed = silence;
-        if (allowed == null || allowed.signs() == 0) {
+        if (count == 0) {
             return () -> {};
         }
         Mono<Reply> request = session.whileInTransaction(Sql.of(sql));
-        return timer.startLater(() -> Flux.interval(allowed.interval().minus(timer.length()), allowed.interval())
-                .take(allowed.signs())
+        Duration interval = limit.dividedBy(COUNT_WITHIN_LIMIT);
+        return timer.startLater(() -> Flux.interval(interval.minus(timer.length()), interval)
+                .take(count)
                 .onBackpressureDrop()
                 .takeWhile(tick -> !remaining.get().isZero())
                 .concatMap(tick -> request.filter(isOpen).hasElement().cache())

@@ -13,14 +13,12 @@ import reactor.core.publisher.Mono;
  * it for the guard's {@code update} method, and the driver's guard collects the values and calls {@code run}.
  * Immutable.
  *
- * @param description the description of the operation, for error messages
  * @param parameters the number of the user's parameters, or {@link #UNCOUNTED}
  * @param isNumbered whether the parameters have the names $1, $2 and so on
  * @param run emits the number of rows written
  * @param inTransaction does the same in a guarded transaction, which has checked the token
  */
 public record Update(
-        String description,
         int parameters,
         boolean isNumbered,
         Function<Values, Mono<Long>> run,
@@ -29,7 +27,7 @@ public record Update(
     public static final int UNCOUNTED = -1;
 
     public Update withRun(Function<Values, Mono<Long>> other) {
-        return new Update(description, parameters, isNumbered, other, inTransaction);
+        return new Update(parameters, isNumbered, other, inTransaction);
     }
 
     /**

@@ -20,7 +20,7 @@ record MySqlTable(String database, String name) {
 
     /** Parses a name as in SQL: {@code stock}, {@code shop.stock}, or with backticks. */
     static MySqlTable parse(String table) {
-        MySqlArguments.name("table", table);
+        MySqlArguments.requireName("table", table);
         Matcher parts = QUALIFIED.matcher(table);
         if (!parts.matches()) {
             throw new IllegalArgumentException(

@@ -5,7 +5,6 @@ import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.fence.Update;
-import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.shared.internal.TextCache;
@@ -47,15 +46,18 @@ final class MySqlUpdateRunner {
      * writes no row, or fails because of a lock or an enforced table, a guarded transaction waits for the fence, and
      * either rejects the token or runs the user's statement.
      */
-    Update update(String resource, FencingToken token, String sql, Supplier<GuardTransaction.Plan> guarded) {
+    Update update(
+            String description,
+            String resource,
+            FencingToken token,
+            String sql,
+            Supplier<GuardTransaction.Plan> guarded) {
         MySqlWrite write = parse(sql);
-        FenceCall call = write.isPlain() ? MySqlFenceSql.update(resource, token, write) : null;
-        String description = call == null ? MySqlFenceSql.describe("update of", resource, token) : call.what();
+        Sql call = write.isPlain() ? MySqlFenceSql.update(resource, token, write) : null;
         BiFunction<MonitoredSession<?>, Update.Values, Mono<Long>> unchanged =
                 (session, values) -> count(session, new Sql(write.sql(), values.list(), true))
                         .onErrorMap(e -> errors.translateUserError(description, Stage.OPEN, e));
         return new Update(
-                description,
                 call == null ? Update.UNCOUNTED : write.parameters(),
                 false,
                 values -> {
@@ -64,9 +66,8 @@ final class MySqlUpdateRunner {
                     if (call == null || !values.isRepeatable()) {
                         return inTransaction;
                     }
-                    return runner.executeUserSql(
-                                    description,
-                                    session -> unlessInCluster(session, description, Sql.of(call, values.list())))
+                    Sql fenced = call.withUserValues(values.list(), write.parametersBeforeCondition());
+                    return runner.executeUserSql(description, session -> unlessInCluster(session, description, fenced))
                             .onErrorReturn(errors::needsTransaction, 0L)
                             .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
                 },

@@ -3,6 +3,14 @@ package io.reactivelock.fencing.internal.postgresql;
 import static io.reactivelock.fencing.internal.postgresql.ParameterRewriter.LEASE;
 import static io.reactivelock.fencing.internal.postgresql.ParameterRewriter.LEASE_AND_TIMEOUTS;
 
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.fence.Fences;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+
 /** The SQL that the guard sends to PostgreSQL, independent of the driver. */
 final class FenceSql {
     /*
@@ -48,16 +56,17 @@ final class FenceSql {
             + " (SELECT pg_catalog.count(found::pg_catalog.regprocedure)"
             + " FROM pg_catalog.unnest($2::pg_catalog.text[]) AS found)";
 
-    /** Parameters: resource, token, holder, lock timeout in milliseconds. */
-    static final String ADVANCE = "SELECT fencing_guard_advance_prepared_v1(" + LEASE + ", $4::pg_catalog.int4, true)";
-
-    /** Like {@link #ADVANCE}, with the result of {@link #ADVANCE_SOME}. */
-    static final String ADVANCE_ONE = ADVANCE.replace("SELECT", "SELECT pg_catalog.count(*) FROM");
+    /**
+     * Confirms the token and advances in one statement, so that no crash can come between the two. Parameters:
+     * resource, token, holder, lock timeout in milliseconds.
+     */
+    static final String REPEAT_ADVANCE = "SELECT CASE WHEN fencing_guard_confirm_v1(" + LEASE + ") IS NOT NULL"
+            + " THEN (SELECT fencing_guard_advance_prepared_v1(" + LEASE + ", $4::pg_catalog.int4, true)) END";
 
     /**
-     * Like {@link #ADVANCE}, with arrays. Stops at the first resource that is locked, is entered or rejects its token,
-     * and returns the number of advanced resources. The first row sets the lock timeout, for waits on concurrent first
-     * advances.
+     * Advances without waiting for any holder. Stops at the first resource that is locked, is entered or rejects its
+     * token, and returns the number of advanced resources. The first row sets the lock timeout, for waits on concurrent
+     * first advances. Parameters: arrays of resources, tokens and holders, and the lock timeout in milliseconds.
      */
     static final String ADVANCE_SOME = "WITH RECURSIVE step (place, passed) AS (SELECT 0, "
             + limitLockWaits("$4::pg_catalog.int4::pg_catalog.text")
@@ -82,10 +91,14 @@ final class FenceSql {
     /** Like {@link #CHECK}, but requires the exact token. */
     static final String LOCK = "SELECT fencing_guard_lock_prepared_v1(" + LEASE_AND_TIMEOUTS + ")";
 
-    /** Follows a statement that wrote nothing. Parameters: resource, token, holder. */
+    /**
+     * Verifies the token after an update wrote nothing. The server skips the fence if the planner already knows that no
+     * row matches. A token that is still the highest was also the highest during the update. Parameters: resource,
+     * token, holder.
+     */
     static final String CONFIRM = "SELECT fencing_guard_confirm_v1(" + LEASE + ")";
 
-    /** Like {@link #CHECK}, with the operation after the holder. */
+    /** Like {@link #CHECK}, with an operation after the holder. Its row says true unless that is done already. */
     static final String CHECK_ONCE = "SELECT fencing_guard_check_once_v1(" + LEASE
             + ", $4::pg_catalog.text, $5::pg_catalog.int4, $6::pg_catalog.int4)";
 
@@ -142,16 +155,35 @@ final class FenceSql {
 
     private FenceSql() {}
 
+    /** Returns a resource, its token and its holder as the guard's routines take them, followed by other values. */
+    static List<Object> values(String resource, FencingToken token, Object... others) {
+        List<Object> values = new ArrayList<>(List.of(resource, token.value(), Fences.holder(token)));
+        Collections.addAll(values, others);
+        return values;
+    }
+
+    /** Like {@link #values}, with arrays of several resources, tokens and holders. */
+    static List<Object> arrays(Collection<Map.Entry<String, FencingToken>> leases, Object... others) {
+        List<Object> values = new ArrayList<>();
+        values.add(leases.stream().map(Map.Entry::getKey).toArray(String[]::new));
+        values.add(leases.stream().map(lease -> lease.getValue().value()).toArray(Long[]::new));
+        values.add(leases.stream().map(lease -> Fences.holder(lease.getValue())).toArray(String[]::new));
+        Collections.addAll(values, others);
+        return values;
+    }
+
     /**
      * Combines the fence check and the user's statement. The check is one locking read. The fence row must have exactly
      * this token and holder, both in the statement's snapshot and, after waiting for the lock, in its latest version.
      * The text is the same for every call, so the server's plan and the driver's prepared statement are reused.
      *
-     * @param statement the user's statement; its parameters are followed by resource, token and holder
+     * @param sql the user's statement; its parameters are followed by resource, token and holder
      * @param lockTimeoutMillis how long to wait for row locks
      */
-    static String fenced(WriteStatement statement, long lockTimeoutMillis) {
-        return statement.condition() < 0 ? around(statement, lockTimeoutMillis) : inside(statement, lockTimeoutMillis);
+    static FencedStatement fenced(String sql, long lockTimeoutMillis) {
+        WriteStatement write = WriteStatement.parse(sql);
+        String text = write.condition() < 0 ? around(write, lockTimeoutMillis) : inside(write, lockTimeoutMillis);
+        return new FencedStatement(text, write.parameters());
     }
 
     /**

@@ -2,8 +2,6 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.fence.Due;
-import io.reactivelock.fencing.internal.fence.Fences;
-import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.shared.internal.tokens.KnownTokens;
 import java.util.List;
 import java.util.SortedMap;
@@ -46,11 +44,6 @@ final class OpeningRequest {
         this.usesCalls = usesCalls;
     }
 
-    /** Returns the resource, the token and the holder as the guard's routines take them. */
-    static List<Object> parameters(String resource, FencingToken token) {
-        return List.of(resource, token.value(), Fences.holder(token));
-    }
-
     OpeningRequest add(String statement) {
         script.add(statement);
         return this;
@@ -69,7 +62,7 @@ final class OpeningRequest {
         due.tokens()
                 .forEach((resource, token) -> add(
                         due.flushes() ? ADVANCE : ADVANCE_UNFLUSHED,
-                        List.of(resource, token.value(), Fences.holder(token), lockTimeoutMillis)));
+                        FenceSql.values(resource, token, lockTimeoutMillis)));
         return add("COMMIT");
     }
 
@@ -79,7 +72,7 @@ final class OpeningRequest {
             if (KnownTokens.isShared(token)) {
                 script.add(SHARE_AFTER_WRITE, List.of(resource, token.value()));
             } else {
-                add(ENTER, parameters(resource, token));
+                add(ENTER, FenceSql.values(resource, token));
             }
         });
         return this;
@@ -92,8 +85,8 @@ final class OpeningRequest {
     }
 
     /** Adds the lock of a fence that must have exactly its token, with the parameters of a check. */
-    void lock(FenceCall check) {
-        add(LOCK, check.parameters());
+    void lock(List<Object> values) {
+        add(LOCK, values);
     }
 
     PostgresScript script() {

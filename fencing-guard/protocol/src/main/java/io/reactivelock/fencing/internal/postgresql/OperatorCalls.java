@@ -1,22 +1,17 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import static io.reactivelock.fencing.FencingGuardException.excerpt;
-
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.fencing.internal.fence.FenceReader;
-import io.reactivelock.fencing.internal.session.FenceCall;
-import io.reactivelock.fencing.postgresql.internal.PostgresNames;
+import io.reactivelock.fencing.internal.session.Sql;
 import java.util.List;
 
 /**
  * The calls behind {@link FencingGuard#fenceOff} and {@link FencingGuard#highestToken}. Send them in
  * auto-commit. {@code fenceOff}, {@code highestToken} and {@code blocker} use no function of the schema, so they need
- * no upgrade. The methods send nothing, and throw immediately for invalid arguments. Thread-safe.
+ * no upgrade. The methods send nothing. Thread-safe.
  */
 final class OperatorCalls {
     private static final String OF_RESOURCE = " WHERE resource OPERATOR(pg_catalog.=) $1::pg_catalog.text";
@@ -54,37 +49,27 @@ final class OperatorCalls {
      * a reply. A warning names that session. Only a holder whose lease is valid may send the call. It terminates no
      * session if the database has the routine {@code fencing_guard_ends_no_session()}.
      */
-    static FenceCall endStuck(String resource, FencingToken token) {
-        return new FenceCall("search for a stuck holder", END_STUCK, 0, List.of(resource, token.value()));
+    static Sql endStuck(String resource, FencingToken token) {
+        return new Sql(END_STUCK, List.of(resource, token.value()), false);
     }
 
     /** Rejects all tokens up to a value. The update count is 1, or 0 if the resource has no committed fence. */
-    static FenceCall fenceOff(String resource, long upTo, FencingGuardOptions options) {
-        PostgresNames.requireName("resource", resource);
-        if (upTo < 1 || upTo > FenceLimits.MAX_TOKEN) {
-            throw new IllegalArgumentException("upTo must be 1 to " + FenceLimits.MAX_TOKEN + ", but was " + upTo);
-        }
-        int lockTimeoutMillis = (int) options.lockTimeout().toMillis();
-        return new FenceCall(
-                "fenceOff of resource '" + excerpt(resource) + "' up to token " + upTo,
-                FENCE_OFF,
-                0,
-                List.of(resource, upTo, lockTimeoutMillis));
+    static Sql fenceOff(String resource, long upTo, int lockTimeoutMillis) {
+        return new Sql(FENCE_OFF, List.of(resource, upTo, lockTimeoutMillis), false);
     }
 
     /** Reads a fence as a text for {@link FenceReader#token}. It waits for no row lock, and fails on a standby. */
-    static FenceCall highestToken(String resource) {
-        PostgresNames.requireName("resource", resource);
-        return new FenceCall("highestToken of resource '" + excerpt(resource) + "'", HIGHEST, 0, List.of(resource));
+    static Sql highestToken(String resource) {
+        return new Sql(HIGHEST, List.of(resource), false);
     }
 
     /** Describes the session that locks a fence, for {@link #blocked}. */
-    static FenceCall blocker(String resource) {
-        return new FenceCall("search for the blocking session", BLOCKER, 0, List.of(resource));
+    static Sql blocker(String resource) {
+        return new Sql(BLOCKER, List.of(resource), false);
     }
 
     /** Explains the lock timeout of {@link #fenceOff}. The blocker is empty if its session is unknown. */
-    static FencingGuardException blocked(FenceCall call, String blocker, Throwable timeout) {
+    static FencingGuardException blocked(String description, String blocker, Throwable timeout) {
         Throwable cause = timeout.getCause();
         // an entered transaction locks no row, and only the server's message names its session and the remedy
         String remedy = blocker.isEmpty()
@@ -92,7 +77,7 @@ final class OperatorCalls {
                 : ", or terminate its session (" + blocker + ")";
         return new FencingGuardException(
                 Kind.TRANSIENT,
-                call.what() + ": a transaction on this resource outlasted the lock timeout; try again" + remedy,
+                description + ": a transaction on this resource outlasted the lock timeout; try again" + remedy,
                 cause);
     }
 }

@@ -14,10 +14,10 @@ final class OwnTransaction {
                 THEN pg_catalog.set_config('idle_in_transaction_session_timeout', '%1$d', true) END""";
 
     /**
-     * The marker setting ends with its transaction. The SELECT yields a row count, so that a driver can attribute the
-     * warnings after that count to the commit.
+     * Fails if the transaction was aborted or replaced, because the marker setting ends with it. The SELECT yields a
+     * row count, so that a driver can attribute the warnings after that count to the commit.
      */
-    private static final String COMMIT = """
+    static final String COMMIT = """
             DO $own$ BEGIN
                 IF pg_catalog.current_setting('fencing_guard.own', true) OPERATOR(pg_catalog.=) 'open' THEN
                     RETURN;
@@ -32,10 +32,5 @@ final class OwnTransaction {
     /** Returns the statements that begin a transaction at READ COMMITTED, to be sent as one text. */
     static String begin(FencingGuardOptions options) {
         return OPEN.formatted(options.idleInTransactionTimeout().toMillis());
-    }
-
-    /** {@return a commit that fails if the transaction was aborted or replaced} Send its statements as one text. */
-    static String commit() {
-        return COMMIT;
     }
 }

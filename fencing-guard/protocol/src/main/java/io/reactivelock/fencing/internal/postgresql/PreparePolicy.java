@@ -2,7 +2,6 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.call.SqlPool;
-import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession.Binding;
 import java.util.Set;
@@ -35,9 +34,9 @@ final class PreparePolicy {
         this.pool = pool;
     }
 
-    Sql toSql(MonitoredSession<?> monitored, FenceCall call) {
+    Sql toSql(MonitoredSession<?> monitored, Sql call) {
         boolean binds = keepsStatements && monitored.session().binding() != Binding.NONE;
-        return new Sql(call.sql(), call.parameters(), false, !binds);
+        return new Sql(call.text(), call.values(), false, !binds);
     }
 
     /** Returns whether SQL with several statements can be prepared on this session. */

@@ -7,9 +7,8 @@
  *   <li>{@code OpeningRequest} builds the request that commits the due advances, begins a transaction and checks its
  *       leases. {@code PostgresScript} joins these calls into one SQL string, and {@code PreparePolicy} chooses between
  *       bind parameters and literals.
- *   <li>{@code PostgresFences} serves the guard's own transactions, which lock the fence row. {@code PostgresCalls}
- *       validates the arguments and builds single calls from {@code FenceSql}, and {@code BulkAdvance} advances many
- *       fences in batches.
+ *   <li>{@code PostgresFences} serves the guard's own transactions, which lock the fence row. {@code FenceSql}
+ *       has their statements, and adds the check to a user's {@code update}.
  *   <li>{@code PostgresTransactionFence} serves an application's transactions, which take a shared advisory lock
  *       instead. {@code SessionEntry} keeps that lock across the commits of a procedure.
  *   <li>{@code PostgresDialect} begins and ends transactions, and {@code PostgresErrors} translates SQLSTATEs.

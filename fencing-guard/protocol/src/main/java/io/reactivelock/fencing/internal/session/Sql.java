@@ -17,22 +17,15 @@ public record Sql(String text, List<? extends @Nullable Object> values, boolean 
         this(text, values, isOfUser, false);
     }
 
-    public static Sql of(FenceCall call) {
-        return new Sql(call.sql(), call.parameters(), false);
-    }
-
     public static Sql of(String text) {
         return new Sql(text, List.of(), false);
     }
 
-    /**
-     * Returns a call that contains a user's statement, with the call's parameters inserted into the user's values at
-     * the index {@code call.first()}.
-     */
-    public static Sql of(FenceCall call, List<? extends @Nullable Object> userValues) {
-        List<@Nullable Object> values = new ArrayList<>(userValues);
-        values.addAll(call.first(), call.parameters());
-        return new Sql(call.sql(), values, true);
+    /** Returns this SQL as a user's statement, with its own values inserted into the user's at an index. */
+    public Sql withUserValues(List<? extends @Nullable Object> userValues, int index) {
+        List<@Nullable Object> all = new ArrayList<>(userValues);
+        all.addAll(index, values);
+        return new Sql(text, all, true);
     }
 
     public Sql withText(String other) {

@@ -1,18 +1,19 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.session.FenceCall;
 
 /** Shows the SQL of this package to the tests that run it on a server. */
 public final class SentSql {
-    public static final String COMMIT = PostgresCalls.commit(true);
+    public static final String COMMIT = FenceSql.COMMIT_KNOWN;
 
-    private static final PostgresCalls CALLS = PostgresCalls.create(FencingGuardOptions.defaults());
+    /** The SQL of an update, and the index of the fence's first parameter. */
+    public record Fenced(String sql, int first) {}
 
     private SentSql() {}
 
-    public static FenceCall update(String resource, FencingToken token, String sql) {
-        return CALLS.update(resource, token, sql);
+    public static Fenced update(String sql) {
+        long lockTimeoutMillis = FencingGuardOptions.defaults().lockTimeout().toMillis();
+        FencedStatement statement = FenceSql.fenced(sql, lockTimeoutMillis);
+        return new Fenced(statement.text(), statement.parameters());
     }
 }
