@@ -3,7 +3,6 @@ package io.reactivelock.fencing.internal.dialects;
 import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.fencing.internal.fence.Fences;
-import io.reactivelock.fencing.internal.fence.Operations;
 import io.reactivelock.fencing.internal.mysql.MySqlDialect;
 import io.reactivelock.fencing.internal.postgresql.PostgresDialect;
 
@@ -16,13 +15,6 @@ public final class Dialects {
         return runner.dialect() instanceof PostgresDialect postgres
                 ? postgres.fences(runner)
                 : ((MySqlDialect) runner.dialect()).fences(runner);
-    }
-
-    /** Creates the statements for operation ids. */
-    public static Operations operations(CallRunner<?> runner) {
-        return runner.dialect() instanceof PostgresDialect postgres
-                ? postgres.operations(runner)
-                : ((MySqlDialect) runner.dialect()).operations(runner);
     }
 
     /** Creates the leases of a helper such as {@code Once}, which checks enclosing locks but has no guard. */

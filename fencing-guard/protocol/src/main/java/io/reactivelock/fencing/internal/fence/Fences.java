@@ -76,6 +76,9 @@ public interface Fences {
     /** Returns the SQL that deletes old fences. */
     CleanupSql cleanupSql();
 
+    /** Returns the statements for operation ids. */
+    Operations operations();
+
     /**
      * The request that advances some fences by itself.
      *

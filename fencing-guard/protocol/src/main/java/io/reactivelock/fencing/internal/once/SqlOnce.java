@@ -26,9 +26,12 @@ import reactor.core.publisher.Mono;
  * {@code VertxOnce} and the idempotency filters delegate to it, and {@code Once} documents the methods. Immutable and
  * thread-safe.
  *
+ * @param translatesConnectionLoss whether work that fails on a lost connection reports a transient error instead of its
+ *     own
  * @param <C> the driver's type of a connection
  */
-public final class SqlOnce<C> {
+public record SqlOnce<C>(
+        FencedLeases<C> leases, String consumer, boolean translatesConnectionLoss, Duration maxWait, int maxResult) {
     /** The number of ids that one transaction deletes. A small batch keeps their rows locked only briefly. */
     private static final int BATCH_SIZE = 1_000;
 
@@ -37,49 +40,21 @@ public final class SqlOnce<C> {
 
     private static final String WITHOUT_ID = "work without an operation id";
 
-    private final CallRunner<C> runner;
-    private final FencedLeases<C> leases;
-    private final Operations operations;
-    private final String consumer;
-    private final boolean translatesConnectionLoss;
-    private final Duration maxWait;
-    private final int maxResult;
-
-    /**
-     * Creates an instance. The first one in a JVM blocks while it reads its SQL from the class path.
-     *
-     * @param translatesConnectionLoss whether work that fails on a lost connection reports a transient error
-     *     instead of its own
-     */
+    /** Creates an instance. The first one in a JVM blocks while it reads its SQL from the class path. */
     public SqlOnce(CallRunner<C> runner, String consumer, boolean translatesConnectionLoss) {
-        this.runner = runner;
-        this.leases = Dialects.leases(runner);
-        this.operations = Dialects.operations(runner);
-        this.consumer = consumer;
-        this.translatesConnectionLoss = translatesConnectionLoss;
-        this.maxWait = runner.options().lockTimeout();
-        this.maxResult = FenceLimits.MAX_RESULT;
+        Duration lockTimeout = runner.options().lockTimeout();
+        this(Dialects.leases(runner), consumer, translatesConnectionLoss, lockTimeout, FenceLimits.MAX_RESULT);
         leases.fences().requireName("resource", consumer);
     }
 
-    private SqlOnce(SqlOnce<C> other, Duration maxWait, int maxResult) {
-        this.runner = other.runner;
-        this.leases = other.leases;
-        this.operations = other.operations;
-        this.consumer = other.consumer;
-        this.translatesConnectionLoss = other.translatesConnectionLoss;
-        this.maxWait = maxWait;
-        this.maxResult = maxResult;
-    }
-
     public SqlOnce<C> maxWait(Duration value) {
-        OperationLimits.requireMaxWait(value, runner.options().replyTimeout());
-        return new SqlOnce<>(this, value, maxResult);
+        OperationLimits.requireMaxWait(value, runner().options().replyTimeout());
+        return new SqlOnce<>(leases, consumer, translatesConnectionLoss, value, maxResult);
     }
 
     public SqlOnce<C> maxResult(int value) {
         OperationLimits.requireMaxResult(value);
-        return new SqlOnce<>(this, maxWait, value);
+        return new SqlOnce<>(leases, consumer, translatesConnectionLoss, maxWait, value);
     }
 
     /** Runs the work in a new transaction, or completes empty if the id is already stored. */
@@ -95,7 +70,7 @@ public final class SqlOnce<C> {
     public <T> Mono<T> run(C connection, String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = idOf(operation);
-        return runner.inCallerTransaction(connection, id.description(), id::begin)
+        return runner().inCallerTransaction(connection, id.description(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst() ? GuardTransaction.firstValue(connection, work) : Mono.empty());
     }
@@ -121,11 +96,11 @@ public final class SqlOnce<C> {
             C connection, String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = idOf(operation);
-        return runner.inCallerTransaction(connection, id.description(), id::begin)
+        return runner().inCallerTransaction(connection, id.description(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst()
                         ? GuardTransaction.<C, String>firstValue(connection, work)
-                                .flatMap(result -> store(runner.join(connection, id.description()), id, result))
+                                .flatMap(result -> store(runner().join(connection, id.description()), id, result))
                         : Mono.justOrEmpty(start.result()));
     }
 
@@ -140,7 +115,7 @@ public final class SqlOnce<C> {
             if (!start.isFirst()) {
                 return Mono.justOrEmpty(start.result());
             }
-            RestartableTransaction restartable = new RestartableTransaction(transaction, id, runner.dialect());
+            RestartableTransaction restartable = new RestartableTransaction(transaction, id, runner().dialect());
             transaction.rejectTransactionControl();
             return this.<String>runWork(transaction, connection -> handler.apply(connection, restartable))
                     .single()
@@ -151,7 +126,7 @@ public final class SqlOnce<C> {
 
     /** Runs a handler in the same kind of transaction as {@link #serve}, without an id. */
     public <T> Mono<T> serveWithoutId(Function<? super C, ? extends Publisher<? extends T>> handler) {
-        return leases.run(runner.dialect().unfenced(WITHOUT_ID, Isolation.SESSION), transaction -> {
+        return leases.run(runner().dialect().unfenced(WITHOUT_ID, Isolation.SESSION), transaction -> {
             transaction.rejectTransactionControl();
             return runWork(transaction, handler);
         });
@@ -163,7 +138,7 @@ public final class SqlOnce<C> {
      */
     public Mono<String> lookUp(String operation) {
         Operations.Operation id = idOf(operation);
-        return runner.query(id.description(), id::lookUp);
+        return runner().query(id.description(), id::lookUp);
     }
 
     /** Deletes the old ids of all consumers, and emits their number. */
@@ -179,15 +154,23 @@ public final class SqlOnce<C> {
     private Mono<Long> forget(@Nullable String owner, Duration age) {
         String ofOwner = owner == null ? "" : " of '" + excerpt(owner) + "'";
         String description = "deletion of operations" + ofOwner + " older than " + Texts.duration(age);
-        Mono<Long> batch = operations.forget(description, owner, OperationLimits.ageInSeconds(age), BATCH_SIZE);
+        Mono<Long> batch = operations().forget(description, owner, OperationLimits.ageInSeconds(age), BATCH_SIZE);
         return batch.expand(forgotten -> forgotten < BATCH_SIZE ? Mono.empty() : batch)
                 .reduce(0L, Long::sum);
+    }
+
+    private CallRunner<C> runner() {
+        return leases.runner();
+    }
+
+    private Operations operations() {
+        return leases.fences().operations();
     }
 
     private Operations.Operation idOf(String operation) {
         leases.fences().requireName("operation", operation);
         String description = "operation '" + excerpt(operation) + "' of '" + excerpt(consumer) + "'";
-        return operations.of(description, consumer, operation, maxWait);
+        return operations().of(description, consumer, operation, maxWait);
     }
 
     private <T> Mono<T> runWork(
@@ -218,10 +201,10 @@ public final class SqlOnce<C> {
                     id.description(),
                     transaction ->
                             id.open(transaction, level).doOnNext(start::set).thenReturn(true),
-                    runner.dialect().unfenced(id.description(), level).commit());
+                    runner().dialect().unfenced(id.description(), level).commit());
             return leases.run(plan, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
                     .onErrorResume(
-                            e -> start.get() == null && retries > 0 && operations.isOvertaken(e),
+                            e -> start.get() == null && retries > 0 && operations().isOvertaken(e),
                             e -> inNewTransaction(id, level, retries - 1, work));
         });
     }
