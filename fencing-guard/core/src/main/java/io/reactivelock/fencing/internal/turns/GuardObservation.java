@@ -7,20 +7,13 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** Notifies a {@link FencingGuardObserver}, and logs its exceptions. Thread-safe. */
-public final class GuardObservation {
+public record GuardObservation(FencingGuardObserver observer) {
     private static final Logger LOG = Loggers.getLogger(FencingGuardObserver.class);
-
-    private final @Nullable FencingGuardObserver observer;
-
-    private GuardObservation(FencingGuardObserver observer) {
-        this.observer = observer == FencingGuardObserver.NONE ? null : observer;
-    }
 
     /**
      * Creates an observation for the observer of the options.
@@ -34,7 +27,7 @@ public final class GuardObservation {
 
     /** {@return whether an observer is registered} */
     public boolean isObserved() {
-        return observer != null;
+        return observer != FencingGuardObserver.NONE;
     }
 
     /** {@return the current time in nanoseconds, for measuring durations only} */
@@ -50,9 +43,7 @@ public final class GuardObservation {
      * @param since the {@link #moment} of the call
      */
     public void advanced(String resource, FencingToken token, long since) {
-        if (observer != null) {
-            tell(() -> observer.advanced(resource, token, Duration.ofNanos(moment() - since)));
-        }
+        tell(() -> observer.advanced(resource, token, Duration.ofNanos(moment() - since)));
     }
 
     /**
@@ -62,7 +53,7 @@ public final class GuardObservation {
      * @param error the error of the call
      */
     public void ended(Throwable error) {
-        if (observer == null || !(error instanceof ObservedException own) || !own.isNew()) {
+        if (!isObserved() || !(error instanceof ObservedException own) || !own.isNew()) {
             return;
         }
         tell(() -> {
@@ -86,15 +77,11 @@ public final class GuardObservation {
                         + ". Look for a paused holder, or for a commit that follows the release",
                 session,
                 FencingGuardException.excerpt(resource));
-        if (observer != null) {
-            tell(() -> observer.sessionEnded(resource, session));
-        }
+        tell(() -> observer.sessionEnded(resource, session));
     }
 
     public void retried(StaleTokenException refusal) {
-        if (observer != null) {
-            tell(() -> observer.retried(refusal));
-        }
+        tell(() -> observer.retried(refusal));
     }
 
     private static void tell(Runnable event) {
