@@ -109,7 +109,9 @@ final class LazyDatabase {
     <T> Mono<T> call(Function<FencedDatabase, Mono<T>> call) {
         FencedDatabase known = found.get();
         Mono<T> built = call.apply(known == null ? postgres : known);
-        return known != null ? built : find().flatMap(database -> database == postgres ? built : call.apply(database));
+        return known != null
+                ? built
+                : find().flatMap(database -> database.equals(postgres) ? built : call.apply(database));
     }
 
     /**

@@ -14,18 +14,11 @@ import java.util.function.Function;
 /**
  * One attempt of {@code withLock} to get a token that the storage accepts. A rejected advance means that the lock
  * backend has lost its token counter. The next attempt then requests a token above the fence. Immutable.
+ *
+ * @param request the lock request of this attempt
+ * @param left the number of grants that remain, including this one
  */
-public final class GrantRetry {
-    private final LockRequest request;
-    private final int left;
-    private final GuardObservation observation;
-
-    private GrantRetry(LockRequest request, int left, GuardObservation observation) {
-        this.request = request;
-        this.left = left;
-        this.observation = observation;
-    }
-
+public record GrantRetry(LockRequest request, int left, GuardObservation observation) {
     /**
      * Returns the first attempt of a call.
      *
@@ -36,11 +29,6 @@ public final class GrantRetry {
     public static GrantRetry first(LockRequest request, FencingGuardOptions options) {
         return new GrantRetry(
                 Objects.requireNonNull(request, "request"), options.grants(), GuardObservation.of(options));
-    }
-
-    /** {@return the lock request of this attempt} */
-    public LockRequest request() {
-        return request;
     }
 
     /** Turns the unknown outcome of an advance into a transient failure, because an advance is safe to repeat. (E9) */
