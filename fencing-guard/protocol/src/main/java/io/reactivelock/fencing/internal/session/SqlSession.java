@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal.session;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
@@ -53,7 +54,9 @@ public interface SqlSession<C> extends PhysicalConnection {
      * Sends statements without parameters until one fails, and emits the last reply. Vert.x sends them as one SQL
      * string, with one reply.
      */
-    Mono<Reply> sendAll(List<String> statements);
+    default Mono<Reply> sendAll(List<String> statements) {
+        return Flux.fromIterable(statements).concatMap(sql -> send(Sql.of(sql))).last();
+    }
 
     /** Returns which SQL this driver can send with parameters on PostgreSQL, without an additional round trip. */
     Binding binding();
