@@ -136,13 +136,13 @@ public final class BlobFencingGuard extends RecordFencingGuard {
                         .flatMap(found -> {
                             StoredFence fence = fence(found);
                             boolean passes = fence == null || fence.token() < token.value() || isOf(found, token);
-                            return passes ? store(blob, found, fence(token)) : refused();
+                            return passes ? store(blob, found, StoredFence.of(token)) : refused();
                         })
                         .onErrorResume(
                                 e -> has(e, NOT_FOUND),
                                 e -> blob.uploadWithResponse(new BlobParallelUploadOptions(
                                                         BinaryData.fromBytes(new byte[0]))
-                                                .setMetadata(with(Map.of(), fence(token)))
+                                                .setMetadata(with(Map.of(), StoredFence.of(token)))
                                                 .setRequestConditions(new BlobRequestConditions().setIfNoneMatch("*")))
                                         .then())
                         .contextWrite(REPLY_TIMEOUT)));
@@ -262,10 +262,6 @@ public final class BlobFencingGuard extends RecordFencingGuard {
         return fenced;
     }
 
-    private static StoredFence fence(FencingToken token) {
-        return new StoredFence(token.value(), token.holder().toString());
-    }
-
     private static @Nullable StoredFence fence(BlobProperties found) {
         String fence = found.getMetadata().get(FENCE);
         String holder = found.getMetadata().get(HOLDER);
@@ -273,7 +269,7 @@ public final class BlobFencingGuard extends RecordFencingGuard {
     }
 
     private static boolean isOf(BlobProperties found, FencingToken token) {
-        return fence(token).equals(fence(found));
+        return StoredFence.of(token).equals(fence(found));
     }
 
     private static boolean has(Throwable failure, int status) {

@@ -145,7 +145,7 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
                 token,
                 Mono.defer(() -> write(
                         resource,
-                        fence(token),
+                        StoredFence.of(token),
                         update.apply(UpdateItemRequest.builder()).build())));
     }
 
@@ -196,7 +196,7 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
 
     @Override
     protected Mono<Void> raise(String resource, FencingToken token) {
-        return store(resource, fence(token), "attribute_not_exists(fence) OR fence < :fence OR " + HAS_FENCE);
+        return store(resource, StoredFence.of(token), "attribute_not_exists(fence) OR fence < :fence OR " + HAS_FENCE);
     }
 
     /** A comparison with a missing attribute is false, so the update creates no item. */
@@ -235,10 +235,6 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
         return clientHasTimeout || request.apiCallTimeout().isPresent()
                 ? request
                 : request.toBuilder().apiCallTimeout(CALL_TIMEOUT).build();
-    }
-
-    private static StoredFence fence(FencingToken token) {
-        return new StoredFence(token.value(), token.holder().toString());
     }
 
     private static @Nullable StoredFence fence(Map<String, AttributeValue> item) {

@@ -139,11 +139,7 @@ public final class MongoFencingGuard extends RecordFencingGuard {
     protected Mono<Void> raise(String id, FencingToken token) {
         Bson lower =
                 or(eq(FENCE, null), lt(FENCE, token.value()), and(eq(FENCE, token.value()), eq(HOLDER, holder(token))));
-        return store(
-                        id,
-                        and(eq(ID, id), lower),
-                        new StoredFence(token.value(), holder(token)),
-                        new UpdateOptions().upsert(true))
+        return store(id, and(eq(ID, id), lower), StoredFence.of(token), new UpdateOptions().upsert(true))
                 .onErrorResume(MongoFencingGuard::isDuplicate, e -> refused())
                 .then();
     }

@@ -169,7 +169,7 @@ public final class RedisFencingGuard extends RecordFencingGuard {
     @Override
     protected Mono<Void> raise(String key, FencingToken token) {
         refresh.start();
-        StoredFence fence = new StoredFence(token.value(), token.holder().toString());
+        StoredFence fence = StoredFence.of(token);
         // Renewals extend only the fence of the lock's own name.
         String ttl = token.lock() == null ? "0" : ttlMillis(token.value());
         if (FenceKeys.isBraced(key)) {

@@ -120,7 +120,7 @@ public final class SqlServerFencingGuard extends RecordFencingGuard {
                 .rows(
                         connection,
                         FenceStatements.CHECK,
-                        statement -> bind(statement, resource, token),
+                        statement -> bind(statement, resource, StoredFence.of(token)),
                         CheckedTransaction::number)
                 .flatMap(rows -> rows.isEmpty() ? refused() : Mono.just(rows.get(0)));
     }
@@ -128,7 +128,7 @@ public final class SqlServerFencingGuard extends RecordFencingGuard {
     @Override
     protected Mono<Void> raise(String resource, FencingToken token) {
         requireKey(resource);
-        UnaryOperator<Statement> bind = statement -> bind(statement, resource, token);
+        UnaryOperator<Statement> bind = statement -> bind(statement, resource, StoredFence.of(token));
         Flux<Boolean> raise = connections.send(FenceStatements.RAISE, bind, row -> true);
         return raise.switchIfEmpty(connections.send(FenceStatements.BEGIN, bind, row -> true))
                 .onErrorComplete(SqlServerFailure::isDuplicateKey)
@@ -171,13 +171,6 @@ public final class SqlServerFencingGuard extends RecordFencingGuard {
             throw new IllegalArgumentException("resource must be valid Unicode of at most " + MAX_KEY_BYTES
                     + " bytes in UTF-8, and must not end in NUL");
         }
-    }
-
-    private static Statement bind(Statement statement, String resource, FencingToken token) {
-        return bind(
-                statement,
-                resource,
-                new StoredFence(token.value(), token.holder().toString()));
     }
 
     private static Statement bind(Statement statement, String resource, StoredFence fence) {
