@@ -11,37 +11,46 @@ import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The calls of the procedures for locks, with their parameters and row readers. */
 final class LockCalls {
-    private static final String ACQUIRE = "CALL reactive_lock_acquire_2(?, ?, ?, ?, ?, ?, ?, ?)";
+    static final String ACQUIRE = "CALL reactive_lock_acquire_2(?, ?, ?, ?, ?, ?, ?, ?)";
     private static final String RELEASE = "CALL reactive_lock_release_1(?, ?, ?)";
     private static final String CLEAN = "CALL reactive_lock_clean_1(?, ?)";
 
     private LockCalls() {}
 
     /**
+     * Returns an attempt for a lock or for permits.
+     *
+     * @param amounts the procedure's last parameters: the number of tokens, or the number and the limit of permits
      * @param checkInterval the time until the first waiter checks again; zero for an attempt that does not wait
      * @param client the address for signals
      * @param claimTime the time to claim a hand-off
      */
     static MySqlCall<AttemptResult> acquire(
-            AcquireCommand command, Duration checkInterval, byte[] client, Duration claimTime) {
-        List<Object> parameters = List.of(
+            String sql,
+            List<Integer> amounts,
+            AcquireCommand command,
+            Duration checkInterval,
+            byte[] client,
+            Duration claimTime) {
+        List<Object> parameters = new ArrayList<>(List.of(
                 bytes(command.name()),
                 bytes(command.holder()),
                 millis(command.leaseTime()),
                 millis(checkInterval),
                 client,
                 millis(claimTime),
-                command.tokenAbove(),
-                command.tokens());
-        return MySqlCall.rows(command.name(), ACQUIRE, parameters, row -> attempt(row, command.leaseTime()));
+                command.tokenAbove()));
+        parameters.addAll(amounts);
+        return MySqlCall.rows(command.name(), sql, parameters, row -> attempt(row, command.leaseTime()));
     }
 
     /** Reads the row that {@code reactive_lock_acquire_2} describes. */
-    static AttemptResult attempt(Readable row, Duration leaseTime) {
+    private static AttemptResult attempt(Readable row, Duration leaseTime) {
         long token = number(row, 0);
         if (token > 0) {
             return new AttemptResult.Granted(token, Math.toIntExact(number(row, 1)), number(row, 2) == 1, leaseTime);

@@ -3,10 +3,7 @@ package io.reactivelock.mysql;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcException;
-import io.reactivelock.Holder;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.sql.internal.BackendConnections;
-import io.reactivelock.sql.internal.HandOffClaimer;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
@@ -52,13 +49,7 @@ final class MySqlConnections extends BackendConnections {
         return onlyRow(call, onPool(call));
     }
 
-    /** Sends an attempt, and emits its row. Only an attempt that joins the queue can have to confirm a hand-off. */
-    Mono<AttemptResult> attempt(
-            HandOffClaimer claimer, Holder holder, MySqlCall<AttemptResult> call, boolean joinsQueue) {
-        return onlyRow(call, joinsQueue ? claimer.enqueue(holder, call) : onPool(call));
-    }
-
-    private static <T> Mono<T> onlyRow(MySqlCall<T> call, Mono<List<T>> reply) {
+    static <T> Mono<T> onlyRow(MySqlCall<T> call, Mono<List<T>> reply) {
         return reply.flatMap(
                 rows -> rows.isEmpty() ? Mono.error(MySqlErrors.noRow(call.lockName())) : Mono.just(rows.get(0)));
     }

@@ -60,9 +60,9 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     private final BackendTimes times;
     private final boolean polls;
     private final MySqlSchema schema;
-    private final MySqlConnections connections;
+    final MySqlConnections connections;
     private final HandOffClaimer claimer;
-    private final Doorbell doorbell;
+    final Doorbell doorbell;
     private final BatchRenewal renewal;
 
     /** The names that were recently held by another client or had waiters. A plain statement would miss them. */
@@ -228,17 +228,23 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     }
 
     private Mono<AttemptResult> acquire(AcquireCommand command, Duration checkInterval) {
-        Duration claimTime = times.claimTimeFor(command.leaseTime());
-        MySqlCall<AttemptResult> call =
-                LockCalls.acquire(command, doorbell.heardIn(checkInterval), doorbell.client(), claimTime);
-        return connections
-                .attempt(claimer, command.holder(), call, !checkInterval.isZero())
+        return callProcedure(LockCalls.ACQUIRE, List.of(command.tokens()), command, checkInterval)
                 .doOnError(e -> contended.add(command.name())) // the next attempt may have to confirm a hand-off
                 .doOnNext(result -> {
                     if (!(result instanceof AttemptResult.Granted grant) || grant.contended()) {
                         contended.add(command.name());
                     }
                 });
+    }
+
+    /** Sends an attempt for a lock or for permits. Only one that joins the queue can have to confirm a hand-off. */
+    Mono<AttemptResult> callProcedure(String sql, List<Integer> amounts, AcquireCommand command, Duration interval) {
+        Duration claimTime = times.claimTimeFor(command.leaseTime());
+        MySqlCall<AttemptResult> call =
+                LockCalls.acquire(sql, amounts, command, doorbell.heardIn(interval), doorbell.client(), claimTime);
+        return interval.isZero()
+                ? connections.onlyRow(call)
+                : MySqlConnections.onlyRow(call, claimer.enqueue(command.holder(), call));
     }
 
     @Override
@@ -293,7 +299,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(new MySqlPermits(this, connections, claimer, doorbell, times));
+        return Optional.of(new MySqlPermits(this));
     }
 
     @Override

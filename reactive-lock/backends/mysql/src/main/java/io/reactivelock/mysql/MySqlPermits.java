@@ -6,16 +6,12 @@ import static io.reactivelock.sql.internal.BackendCall.NO_LOCK;
 import static io.reactivelock.sql.internal.SqlValues.millis;
 
 import io.reactivelock.Holder;
+import io.reactivelock.Permits;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockDirectory;
-import io.reactivelock.spi.LossSignals;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
-import io.reactivelock.spi.WaitSignal;
-import io.reactivelock.sql.internal.BackendTimes;
-import io.reactivelock.sql.internal.HandOffClaimer;
 import io.reactivelock.sql.internal.SqlPermits;
 import java.time.Duration;
 import java.util.List;
@@ -32,25 +28,14 @@ final class MySqlPermits extends SqlPermits {
             + " - 1000 * ? AND NOT EXISTS (SELECT 1 FROM reactive_lock_permit"
             + " WHERE reactive_lock_permit.name = reactive_lock_limit.name) LIMIT 1 OFFSET ";
 
-    private final MySqlConnections connections;
-    private final HandOffClaimer claimer;
-    private final Doorbell doorbell;
-    private final BackendTimes times;
+    private final MySqlLockBackend locks;
     private final BatchRenewal renewal;
 
-    MySqlPermits(
-            LockBackend locks,
-            MySqlConnections connections,
-            HandOffClaimer claimer,
-            Doorbell doorbell,
-            BackendTimes times) {
+    MySqlPermits(MySqlLockBackend locks) {
         super(locks);
-        this.connections = connections;
-        this.claimer = claimer;
-        this.doorbell = doorbell;
-        this.times = times;
-        this.renewal =
-                new BatchRenewal(connections, doorbell, "reactive_lock_permit", "ends", "held.token IS NOT NULL");
+        this.locks = locks;
+        this.renewal = new BatchRenewal(
+                locks.connections, locks.doorbell, "reactive_lock_permit", "ends", "held.token IS NOT NULL");
     }
 
     static MySqlCall<Boolean> clean(Duration age, int limit) {
@@ -70,49 +55,27 @@ final class MySqlPermits extends SqlPermits {
     /** Reads the doorbell's state on subscription, because a reconnect changes it. */
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
-        return Mono.defer(() -> {
-                    List<Object> parameters = List.of(
-                            bytes(command.name()),
-                            bytes(command.holder()),
-                            millis(command.leaseTime()),
-                            millis(doorbell.heardIn(checkInterval)),
-                            doorbell.client(),
-                            millis(times.claimTimeFor(command.leaseTime())),
-                            command.tokenAbove(),
-                            command.permits().count(),
-                            command.permits().limit());
-                    MySqlCall<AttemptResult> call = MySqlCall.rows(
-                            command.name(), ACQUIRE, parameters, row -> LockCalls.attempt(row, command.leaseTime()));
-                    return connections.attempt(claimer, command.holder(), call, !checkInterval.isZero());
-                })
-                .doOnNext(reply -> doorbell.demand.attempted(command.holder(), reply));
+        Permits permits = command.permits();
+        List<Integer> amounts = List.of(permits.count(), permits.limit());
+        return Mono.defer(() -> locks.callProcedure(ACQUIRE, amounts, command, checkInterval))
+                .doOnNext(reply -> locks.doorbell.demand.attempted(command.holder(), reply));
     }
 
     @Override
     public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return renewal.renew(renewals).doOnNext(doorbell.demand::renewed);
+        return renewal.renew(renewals).doOnNext(locks.doorbell.demand::renewed);
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
         List<Object> parameters = List.of(bytes(name), bytes(holder));
-        return connections
+        return locks.connections
                 .onlyRow(MySqlCall.rows(name, RELEASE, parameters, row -> number(row, 0) == 1))
-                .doFirst(() -> doorbell.demand.ended(holder));
-    }
-
-    @Override
-    public Flux<WaitSignal> signals() {
-        return doorbell.signals().doOnNext(claimer::onSignal);
-    }
-
-    @Override
-    public Optional<LossSignals> lossSignals() {
-        return Optional.of(doorbell);
+                .doFirst(() -> locks.doorbell.demand.ended(holder));
     }
 
     @Override
     public Optional<LockDirectory> directory() {
-        return Optional.of(new MySqlDirectory(DirectorySql.PERMITS, connections));
+        return Optional.of(new MySqlDirectory(DirectorySql.PERMITS, locks.connections));
     }
 }

@@ -64,11 +64,11 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     /** The application's factory for the dedicated connection, if it has given one. */
     private final @Nullable ConnectionFactory direct;
 
-    private final BackendTimes times;
-    private final String channel;
-    private final PostgresConnections connections;
+    final BackendTimes times;
+    final String channel;
+    final PostgresConnections connections;
     private final PostgresSignals signals;
-    private final HandOffClaimer claimer;
+    final HandOffClaimer claimer;
     private final PostgresRenewal renewal;
 
     /** Created with the backend, because the first use of {@link LockCalls} blocks. (G1) */
@@ -241,7 +241,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         return call(LockCalls.leave(name, holder)).then();
     }
 
-    private <T> Mono<T> onlyRow(SqlCall<T> call) {
+    <T> Mono<T> onlyRow(SqlCall<T> call) {
         return call(call).map(rows -> rows.get(0));
     }
 
@@ -261,7 +261,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(new PostgresPermits(this, connections, claimer, channel, times));
+        return Optional.of(new PostgresPermits(this));
     }
 
     @Override

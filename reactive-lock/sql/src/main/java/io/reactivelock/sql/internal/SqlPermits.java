@@ -4,15 +4,18 @@ import io.reactivelock.Holder;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LossSignals;
 import io.reactivelock.spi.WaitQueue;
+import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import java.util.Optional;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
  * The base class for the semaphore backends of PostgreSQL and MySQL. A subclass implements acquiring, renewing and
- * releasing permits. Guarantees, health checks and cleanup come from the backend for exclusive locks, whose connections
- * it shares. The lock client calls it from any thread.
+ * releasing permits. Signals, guarantees, health checks and cleanup come from the backend for exclusive locks, whose
+ * connections it shares. The lock client calls it from any thread.
  */
 public abstract class SqlPermits implements LockBackend, WaitQueue {
     private final LockBackend locks;
@@ -30,6 +33,16 @@ public abstract class SqlPermits implements LockBackend, WaitQueue {
     @Override
     public final Optional<WaitQueue> waitQueue() {
         return Optional.of(this);
+    }
+
+    @Override
+    public final Flux<WaitSignal> signals() {
+        return locks.waitQueue().orElseThrow().signals();
+    }
+
+    @Override
+    public final Optional<LossSignals> lossSignals() {
+        return locks.lossSignals();
     }
 
     /**
