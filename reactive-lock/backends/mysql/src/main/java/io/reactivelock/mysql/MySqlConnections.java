@@ -3,6 +3,7 @@ package io.reactivelock.mysql;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcException;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.sql.internal.BackendConnections;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.MySqlSessions;
@@ -16,7 +17,7 @@ import reactor.core.publisher.Mono;
 /** The application's pool and one dedicated connection, with the errors of MySQL. */
 final class MySqlConnections extends BackendConnections {
     MySqlConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
-        super(pool, direct, replyTimeout);
+        super("MySQL", pool, direct, replyTimeout);
     }
 
     @Override
@@ -55,7 +56,12 @@ final class MySqlConnections extends BackendConnections {
     }
 
     @Override
-    protected Throwable translate(String lockName, Throwable error) {
-        return MySqlErrors.of(lockName, error, replyTimeout());
+    protected LockBackendException ofConnecting(String lockName, Throwable error) {
+        return MySqlErrors.ofConnecting(lockName, error);
+    }
+
+    @Override
+    protected LockBackendException ofStatement(String lockName, Throwable error) {
+        return MySqlErrors.ofStatement(lockName, error);
     }
 }

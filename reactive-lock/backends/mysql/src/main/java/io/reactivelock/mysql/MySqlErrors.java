@@ -9,9 +9,7 @@ import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.shared.internal.StoreErrors;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.MySqlSessions;
-import io.reactivelock.sql.internal.NoConnectionException;
 import io.reactivelock.sql.internal.SqlLockErrors;
-import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 
 /** Converts failures of the driver, the pool and the server to the backend's exception, with a remedy. */
@@ -29,24 +27,8 @@ final class MySqlErrors {
 
     private MySqlErrors() {}
 
-    /** Classifies any failure of a call. */
-    static LockBackendException of(String what, Throwable error, Duration timeout) {
-        Throwable cause = error.getCause();
-        if (error instanceof NoConnectionException && cause != null) {
-            return ofConnecting(what, cause);
-        }
-        if (error instanceof LockBackendException known) {
-            return known;
-        }
-        if (error instanceof MySqlSessions.StatementLogException) {
-            return new LockBackendException(what, Kind.PERMANENT, String.valueOf(error.getMessage()), null);
-        }
-        LockBackendException ofCall = SqlLockErrors.ofCall("MySQL", what, error, timeout);
-        return ofCall != null ? ofCall : ofStatement(what, error);
-    }
-
     /** Classifies a failure to connect. No statement was sent. */
-    private static LockBackendException ofConnecting(String what, Throwable error) {
+    static LockBackendException ofConnecting(String what, Throwable error) {
         if (MySqlFailure.isLoginRejected(error, MySqlFailure::number)) {
             return failed(
                     what, Kind.PERMANENT, "cannot connect to MySQL; check the user, password and database", error);
@@ -55,7 +37,10 @@ final class MySqlErrors {
         return failed(what, kind, "cannot connect to MySQL; check the address and that the server is running", error);
     }
 
-    private static LockBackendException ofStatement(String what, Throwable error) {
+    static LockBackendException ofStatement(String what, Throwable error) {
+        if (error instanceof MySqlSessions.StatementLogException) {
+            return new LockBackendException(what, Kind.PERMANENT, String.valueOf(error.getMessage()), null);
+        }
         return switch (MySqlFailure.of(error)) {
             case UNKNOWN -> failed(what, Kind.UNKNOWN, "no reply from MySQL; check the server and the network", error);
             case CLOSED_IDLE -> failed(what, Kind.TRANSIENT, "the connection was closed; try again", error);

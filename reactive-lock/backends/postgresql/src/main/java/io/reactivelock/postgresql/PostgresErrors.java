@@ -7,18 +7,15 @@ import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.shared.internal.StoreErrors;
-import io.reactivelock.sql.internal.NoConnectionException;
 import io.reactivelock.sql.internal.SqlLockErrors;
 import io.reactivelock.sql.internal.drivers.PostgresDrivers;
-import java.io.IOException;
-import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** Classifies failures of the driver, the pool and PostgreSQL as transient, permanent or of unknown outcome. */
 final class PostgresErrors {
-    private static final String READ_ONLY = "25006";
+    static final String READ_ONLY = "25006";
 
     /** The server closed a busy connection: transaction timeout, shutdown or crash. */
     private static final Set<String> CLOSED = Set.of("25P04", "57P01", "57P02");
@@ -27,16 +24,6 @@ final class PostgresErrors {
     private static final Set<String> CLOSED_IDLE = Set.of("25P03", "57P03", "57P05");
 
     private PostgresErrors() {}
-
-    /** Classifies any failure of a call. */
-    static LockBackendException of(String what, Throwable error, Duration timeout) {
-        Throwable cause = error.getCause();
-        if (error instanceof NoConnectionException && cause != null) {
-            return ofConnecting(what, cause);
-        }
-        LockBackendException ofCall = SqlLockErrors.ofCall("PostgreSQL", what, error, timeout);
-        return ofCall != null ? ofCall : ofStatement(what, error);
-    }
 
     /** Classifies a failure to connect. No statement was sent. */
     static LockBackendException ofConnecting(String what, Throwable error) {
@@ -139,34 +126,16 @@ final class PostgresErrors {
     }
 
     /**
-     * Returns whether the connection must be replaced after this error: it is lost or silent, or its server rejects
-     * writes. The backend never asks for a read-only transaction, so the rejection applies to the whole session.
-     */
-    static boolean isUnusable(Throwable error) {
-        return isLost(error) || READ_ONLY.equals(state(error));
-    }
-
-    /** Returns whether a table or function does not exist on the session's search path. */
-    static boolean isUndefined(Throwable error) {
-        return "42P01".equals(state(error)) || "42883".equals(state(error));
-    }
-
-    /** Returns whether the driver, the network or the server has reported the end of the connection. */
-    static boolean isClosed(Throwable error) {
-        return (error instanceof R2dbcException || error instanceof IOException) && isLost(error);
-    }
-
-    /**
      * Returns whether the connection is lost. The server sends its error before it closes the connection, so the pool
      * may not have noticed yet.
      */
-    private static boolean isLost(Throwable error) {
+    static boolean isLost(Throwable error) {
         String state = state(error);
         return state == null || state.startsWith("08") || CLOSED.contains(state) || CLOSED_IDLE.contains(state);
     }
 
     /** Returns the SQLSTATE, or null if the error has none. */
-    private static @Nullable String state(Throwable error) {
+    static @Nullable String state(Throwable error) {
         if (isUnloggedOnStandby(error)) {
             return READ_ONLY;
         }

@@ -3,11 +3,15 @@ package io.reactivelock.sql.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Result;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.sql.internal.drivers.LostPackets;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeoutException;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
@@ -32,6 +36,7 @@ public abstract class BackendConnections {
      */
     private static final Duration PACKET_CHECK_TIMEOUT = Duration.ofMillis(200);
 
+    private final String server;
     private final ReplyTimeouts timeouts;
     private final ReplyTimeouts interruptTimeouts = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
     private final R2dbcConnectionTemplate pooled;
@@ -46,15 +51,19 @@ public abstract class BackendConnections {
      * @param direct opens connections outside the pool: the dedicated one, and those that interrupt a statement
      */
     @SuppressWarnings("this-escape") // the dedicated connection calls back only after its first statement
-    protected BackendConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
-        this.timeouts = new ReplyTimeouts(replyTimeout);
+    protected BackendConnections(String server, ConnectionFactory pool, ConnectionFactory direct, Duration timeout) {
+        this.server = server;
+        this.timeouts = new ReplyTimeouts(timeout);
         this.pooled = new R2dbcConnectionTemplate(pool, timeouts, timeouts);
         this.unpooled = new R2dbcConnectionTemplate(PooledConnections.unpooled(direct), interruptTimeouts, timeouts);
         this.dedicated = new DedicatedConnection(direct, timeouts, this::isUnusable, this::queueInterrupt);
     }
 
-    /** Converts any failure of a call to the backend's exception. */
-    protected abstract Throwable translate(String lockName, Throwable error);
+    /** Classifies a failure to connect. No statement was sent. */
+    protected abstract LockBackendException ofConnecting(String lockName, Throwable error);
+
+    /** Classifies an error with which the driver has failed a statement. */
+    protected abstract LockBackendException ofStatement(String lockName, Throwable error);
 
     /** Returns whether the error of a statement, or its timeout, requires a new connection. */
     protected abstract boolean isUnusable(Throwable error);
@@ -184,5 +193,27 @@ public abstract class BackendConnections {
 
     private <T> Mono<T> translateErrors(String lockName, Mono<T> reply) {
         return reply.onErrorMap(e -> translate(lockName, e));
+    }
+
+    private LockBackendException translate(String lockName, Throwable error) {
+        Throwable cause = error.getCause();
+        if (error instanceof NoConnectionException && cause != null) {
+            return ofConnecting(lockName, cause);
+        }
+        if (error instanceof NoConnectionException) {
+            String message = "no connection to " + server + " within " + Texts.duration(replyTimeout())
+                    + "; the pool is exhausted, or the server does not answer; enlarge the pool, or check the server";
+            return new LockBackendException(lockName, Kind.TRANSIENT, message, null);
+        }
+        if (error instanceof TimeoutException) {
+            String message = "no reply from " + server + " within " + Texts.duration(replyTimeout())
+                    + "; check the server and the network";
+            return new LockBackendException(lockName, Kind.UNKNOWN, message, null);
+        }
+        if (error instanceof ForeignTransactionException) {
+            // The connection is closed without a commit, so the statement had no effect.
+            return new LockBackendException(lockName, Kind.TRANSIENT, SqlLockErrors.OPEN_TRANSACTION, null);
+        }
+        return error instanceof LockBackendException known ? known : ofStatement(lockName, error);
     }
 }

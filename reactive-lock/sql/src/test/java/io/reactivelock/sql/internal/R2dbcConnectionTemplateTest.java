@@ -8,6 +8,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Wrapped;
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.sql.internal.drivers.PoolRequest;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -243,7 +244,7 @@ class R2dbcConnectionTemplateTest {
         for (int i = 0; i < 3; i++) {
             connections
                     .onPool(new Call(reply.asMono().map(List::of)))
-                    .onErrorComplete(TimeoutException.class)
+                    .onErrorComplete(LockBackendException.class)
                     .subscribe();
         }
         time.advanceTimeBy(LIMIT);
@@ -290,12 +291,17 @@ class R2dbcConnectionTemplateTest {
 
     private static final class SlowInterrupts extends BackendConnections {
         SlowInterrupts(ConnectionFactory pool) {
-            super(pool, pool, LIMIT);
+            super("the server", pool, pool, LIMIT);
         }
 
         @Override
-        protected Throwable translate(String lockName, Throwable error) {
-            return error;
+        protected LockBackendException ofConnecting(String lockName, Throwable error) {
+            throw new AssertionError(error);
+        }
+
+        @Override
+        protected LockBackendException ofStatement(String lockName, Throwable error) {
+            throw new AssertionError(error);
         }
 
         @Override
