@@ -89,14 +89,23 @@ public abstract class BackendConnections {
      * is repeated on the dedicated connection, which nobody else has used.
      */
     public final <T> Mono<List<T>> onPool(BackendCall<T> call) {
-        Mono<List<T>> attempt = pooled.withDeadline(
-                borrowed -> runBorrowed(borrowed, call), this::checkForPacketLoss, this::queueInterrupt);
+        Mono<List<T>> attempt = pooled.withConnection(borrowed -> runBorrowed(borrowed, call), this::abort);
         return translateErrors(call.lockName(), attempt.onErrorResume(error -> {
             if (isLost(error)) {
                 return retry(attempt, error);
             }
             return lacksSchema(error) ? sendOnDedicated(call) : Mono.error(error);
         }));
+    }
+
+    /**
+     * Ends a call that has timed out. Lost packets show only while the socket is open, and the interrupt comes before
+     * the pool may replace the connection. The caller gets its {@code TimeoutException} without waiting for this.
+     */
+    private Mono<Void> abort(BorrowedConnection timedOut) {
+        return checkForPacketLoss(timedOut.connection())
+                .then(PooledConnections.abort(timedOut.connection(), timeouts))
+                .then(queueInterrupt(timedOut.connection()));
     }
 
     /**

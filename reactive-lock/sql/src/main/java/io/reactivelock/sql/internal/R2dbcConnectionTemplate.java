@@ -1,6 +1,5 @@
 package io.reactivelock.sql.internal;
 
-import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.sql.internal.drivers.PoolRequest;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
@@ -34,24 +33,5 @@ final class R2dbcConnectionTemplate extends ConnectionTemplate<BorrowedConnectio
      */
     <T> Mono<T> withDeadline(Function<BorrowedConnection, Mono<T>> work) {
         return withConnection(work, timedOut -> PooledConnections.abort(timedOut.connection(), closeTimeouts));
-    }
-
-    /**
-     * Like {@link #withDeadline(Function)}, with two callbacks for a timeout. Neither may fail. The caller gets its
-     * {@code TimeoutException} without waiting for them to complete.
-     *
-     * @param beforeAbort checks for lost packets while the socket is still open; must be quick
-     * @param afterAbort tries to stop the statement on the server, before the pool may replace the connection
-     */
-    <T> Mono<T> withDeadline(
-            Function<BorrowedConnection, Mono<T>> work,
-            Function<Connection, Mono<Void>> beforeAbort,
-            Function<Connection, Mono<Void>> afterAbort) {
-        return withConnection(
-                work,
-                timedOut -> beforeAbort
-                        .apply(timedOut.connection())
-                        .then(PooledConnections.abort(timedOut.connection(), closeTimeouts))
-                        .then(Mono.defer(() -> afterAbort.apply(timedOut.connection()))));
     }
 }
