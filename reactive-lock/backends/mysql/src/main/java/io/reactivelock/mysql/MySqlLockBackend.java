@@ -59,11 +59,13 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     private final ConnectionFactory direct;
     private final BackendTimes times;
     private final boolean polls;
-    private final MySqlSchema schema;
     final MySqlConnections connections;
     private final HandOffClaimer claimer;
     final Doorbell doorbell;
     private final BatchRenewal renewal;
+
+    /** Created with the backend, because the first use of {@link MySqlSchema} blocks. (G1) */
+    private final Mono<Void> createSchema;
 
     /** The names that were recently held by another client or had waiters. A plain statement would miss them. */
     private final RecentNames contended = new RecentNames();
@@ -76,7 +78,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
         this.direct = direct;
         this.times = times;
         this.polls = polls;
-        this.schema = new MySqlSchema(pool, times.replyTimeout());
+        this.createSchema = MySqlSchema.create(pool, times.replyTimeout());
         this.connections = new MySqlConnections(pool, direct, times.replyTimeout());
         this.claimer = new HandOffClaimer(connections, times.claimTime());
         this.doorbell = new Doorbell(direct, times, polls);
@@ -163,7 +165,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
      *     {@link io.reactivelock.LockBackendException}
      */
     public Mono<Void> createSchema() {
-        return schema.create();
+        return createSchema;
     }
 
     /**

@@ -40,25 +40,19 @@ final class MySqlSchema {
     private static final List<Definition> DEFINITIONS =
             SCRIPTS.stream().flatMap(MySqlSchema::definitions).toList();
 
-    private final ConnectionFactory pool;
-    private final Duration replyTimeout;
-
-    MySqlSchema(ConnectionFactory pool, Duration replyTimeout) {
-        this.pool = pool;
-        this.replyTimeout = replyTimeout;
-    }
+    private MySqlSchema() {}
 
     /** Uses a connection of its own, so that the mode does not reach the application. */
-    Mono<Void> create() {
+    static Mono<Void> create(ConnectionFactory pool, Duration replyTimeout) {
         return Mono.usingWhen(
                         Mono.fromSupplier(
                                 () -> new MySqlConnections(pool, PooledConnections.unwrap(pool), replyTimeout)),
-                        MySqlSchema::create,
+                        MySqlSchema::createMissing,
                         MySqlConnections::close)
                 .onErrorStop();
     }
 
-    private static Mono<Void> create(MySqlConnections own) {
+    private static Mono<Void> createMissing(MySqlConnections own) {
         MySqlCall<String> existing =
                 MySqlCall.rows(NO_LOCK, EXISTING, List.of(), row -> SqlValues.value(row, 0, String.class));
         return own.dedicated()
