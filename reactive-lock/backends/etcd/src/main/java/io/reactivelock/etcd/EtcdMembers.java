@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.MonoSink;
+import reactor.core.publisher.Sinks;
 
 /**
  * The members of the cluster. Calls go to one member until it fails, and then to the next. Each call requires a leader,
@@ -32,6 +32,7 @@ import reactor.core.publisher.MonoSink;
  */
 final class EtcdMembers {
     private static final ClientInterceptor REQUIRE_LEADER = MetadataUtils.newAttachHeadersInterceptor(requireLeader());
+    private static final Status NO_REPLY = Status.INTERNAL.withDescription("the call ended without a reply");
 
     private final List<? extends Channel> members;
     private final Duration replyTimeout;
@@ -69,10 +70,16 @@ final class EtcdMembers {
 
     /** Works like {@link #call}, but passes on the errors of gRPC. */
     <Q, R> Mono<R> send(MethodDescriptor<Q, R> method, Q request) {
-        return retried(leaveBackOff().then(Mono.create(sink -> {
+        return retried(leaveBackOff().then(Mono.<R>create(sink -> {
             Connection connection = new Connection();
             ClientCall<Q, R> call = connection.newCall(method, timedOptions());
-            ClientCalls.asyncUnaryCall(call, request, new Reply<>(sink, connection.onError(sink::error)));
+            // Only the first signal counts, because a status cannot undo a request that etcd has answered.
+            Sinks.One<R> reply = Sinks.one();
+            reply.asMono()
+                    .switchIfEmpty(Mono.error(NO_REPLY::asRuntimeException))
+                    .subscribe(sink::success, connection.onError(sink::error));
+            ClientCalls.asyncUnaryCall(
+                    call, request, new Observer<R>(reply::tryEmitValue, reply::tryEmitError, reply::tryEmitEmpty));
             sink.onCancel(() -> call.cancel("cancelled", null));
         })));
     }
@@ -204,40 +211,6 @@ final class EtcdMembers {
                 failed(member, generation, error);
                 caller.accept(error);
             };
-        }
-    }
-
-    /** Emits the reply without waiting for the status, which cannot undo a request that etcd has answered. */
-    private static final class Reply<R> implements StreamObserver<R> {
-        private final MonoSink<R> sink;
-        private final Consumer<Throwable> error;
-        private boolean answered;
-
-        Reply(MonoSink<R> sink, Consumer<Throwable> error) {
-            this.sink = sink;
-            this.error = error;
-        }
-
-        @Override
-        public void onNext(R answer) {
-            answered = true;
-            sink.success(answer);
-        }
-
-        @Override
-        public void onError(Throwable e) {
-            if (!answered) {
-                error.accept(e);
-            }
-        }
-
-        @Override
-        public void onCompleted() {
-            if (!answered) {
-                error.accept(Status.INTERNAL
-                        .withDescription("the call ended without a reply")
-                        .asRuntimeException());
-            }
         }
     }
 
