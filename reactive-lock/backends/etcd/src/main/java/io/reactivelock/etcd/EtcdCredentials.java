@@ -7,8 +7,6 @@ import io.grpc.CallCredentials;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** Adds the user's auth token to each call. Logs in on the first call, and again after etcd has rejected the token. */
@@ -16,7 +14,9 @@ final class EtcdCredentials extends CallCredentials {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     private final Mono<String> login;
-    private final AtomicReference<@Nullable Mono<String>> token = new AtomicReference<>();
+
+    /** Logs in at its first subscription, and keeps the token. It does not keep a failure. */
+    private volatile Mono<String> token;
 
     /**
      * @param members the members without credentials, used to log in
@@ -27,19 +27,18 @@ final class EtcdCredentials extends CallCredentials {
                 .setPassword(password)
                 .build();
         login = members.call("login", AuthGrpc.getAuthenticateMethod(), request).map(AuthenticateResponse::getToken);
+        token = login.cacheInvalidateIf(value -> false);
     }
 
     @Override
     public void applyRequestMetadata(RequestInfo call, Executor executor, MetadataApplier applier) {
-        current()
-                .subscribe(
-                        value -> {
-                            Metadata headers = new Metadata();
-                            headers.put(TOKEN, value);
-                            applier.apply(headers);
-                        },
-                        e -> applier.fail(
-                                refusal(e).withDescription(e.getMessage()).withCause(e)));
+        token.subscribe(
+                value -> {
+                    Metadata headers = new Metadata();
+                    headers.put(TOKEN, value);
+                    applier.apply(headers);
+                },
+                e -> applier.fail(refusal(e).withDescription(e.getMessage()).withCause(e)));
     }
 
     /** Maps a failed login to one of the few statuses that gRPC passes on unchanged. */
@@ -47,17 +46,8 @@ final class EtcdCredentials extends CallCredentials {
         return EtcdErrors.of("login", e).isTransient() ? Status.UNAVAILABLE : Status.UNAUTHENTICATED;
     }
 
-    private Mono<String> current() {
-        Mono<String> known = token.get();
-        if (known != null) {
-            return known;
-        }
-        Mono<String> asked = login.cacheInvalidateIf(value -> false);
-        return token.compareAndSet(null, asked) ? asked : current();
-    }
-
     /** Makes the next call log in again. */
     void forgetToken() {
-        token.set(null);
+        token = login.cacheInvalidateIf(value -> false);
     }
 }
