@@ -5,6 +5,7 @@ import io.etcd.jetcd.api.LeaseGrpc;
 import io.etcd.jetcd.api.LeaseRevokeRequest;
 import io.grpc.Status;
 import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -29,9 +30,14 @@ final class LeasePool {
     private final EtcdMembers members;
     private final KeepAlive keepAlive;
     private final ClientClock clock;
-    private final UnansweredWrites unanswered;
     private final Map<Holder, EtcdLease> byHolder = new ConcurrentHashMap<>();
     private final AtomicLong firstUsedAt = new AtomicLong();
+
+    /**
+     * The leases of writes that got no reply. Such a write can still arrive when the network heals, after its holder
+     * has left, and would take the lock for nobody. It fails once its lease is revoked. (A14)
+     */
+    private final Map<EtcdLease, Holder> unanswered = new ConcurrentHashMap<>();
 
     /** The unused leases, newest first. Guarded by itself. */
     private final Deque<EtcdLease> idle = new ArrayDeque<>();
@@ -40,7 +46,6 @@ final class LeasePool {
         this.members = members;
         this.keepAlive = keepAlive;
         this.clock = clock;
-        this.unanswered = new UnansweredWrites(clock);
     }
 
     /** Returns an unused etcd lease that lasts at least for the lease time. */
@@ -97,7 +102,7 @@ final class LeasePool {
     Mono<Boolean> renew(String what, LockEntry own) {
         return Mono.defer(() -> {
             long sent = clock.nanos();
-            unanswered.arrived(own.lease());
+            unanswered.keySet().removeIf(lease -> lease.id == own.lease()); // an entry now depends on it
             return keepAlive.renew(what, Set.of(own.lease())).map(alive -> {
                 if (alive.isEmpty()) {
                     return false;
@@ -115,19 +120,23 @@ final class LeasePool {
 
     /** Sends a write that creates an entry with an etcd lease. */
     <T> Mono<T> attaching(Mono<T> write, EtcdLease lease, Holder holder) {
-        return unanswered.watch(write, lease, holder);
+        return write.doOnError(LockBackendException.class, error -> {
+            if (error.isOutcomeUnknown()) {
+                long now = clock.nanos();
+                unanswered.keySet().removeIf(known -> known.left(now).isNegative()); // these need no revocation
+                unanswered.put(lease, holder);
+            }
+        });
     }
 
-    /** Keeps the holder's writes without a reply from taking effect later. */
+    /** Keeps the holder's writes without a reply from taking effect later. After a failure, the next call does so. */
     Mono<Void> voidUnanswered(String what, Holder holder) {
-        return unanswered.voidAll(
-                holder,
-                lease -> members.send(
-                                LeaseGrpc.getLeaseRevokeMethod(),
-                                LeaseRevokeRequest.newBuilder().setID(lease.id).build())
-                        .onErrorComplete(e -> Status.fromThrowable(e).getCode() == Status.Code.NOT_FOUND)
-                        .onErrorMap(e -> EtcdErrors.of(what, e).asUnknown())
-                        .then());
+        return Flux.fromIterable(unanswered.entrySet())
+                .filter(known -> known.getValue().equals(holder))
+                .map(Map.Entry::getKey)
+                .concatMap(lease -> sendRevoke(lease.id).doOnSuccess(revoked -> unanswered.remove(lease)))
+                .onErrorMap(e -> EtcdErrors.of(what, e).asUnknown())
+                .then();
     }
 
     /** Assigns the lease to the holder's entry, and frees the previous lease. */
@@ -192,10 +201,15 @@ final class LeasePool {
 
     /** Revokes an unused lease. Failures are ignored, because the lease expires anyway. */
     Mono<Void> revoke(long lease) {
+        return sendRevoke(lease).onErrorComplete();
+    }
+
+    /** Fails with the error of gRPC, unless the lease has ended already. */
+    private Mono<Void> sendRevoke(long lease) {
         LeaseRevokeRequest request =
                 LeaseRevokeRequest.newBuilder().setID(lease).build();
-        return members.call("close", LeaseGrpc.getLeaseRevokeMethod(), request)
-                .onErrorComplete()
+        return members.send(LeaseGrpc.getLeaseRevokeMethod(), request)
+                .onErrorComplete(e -> Status.fromThrowable(e).getCode() == Status.Code.NOT_FOUND)
                 .then();
     }
 
