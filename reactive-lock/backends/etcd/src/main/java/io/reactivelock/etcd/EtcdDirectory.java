@@ -5,24 +5,42 @@ import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.LeaseGrpc;
 import io.etcd.jetcd.api.LeaseTimeToLiveRequest;
 import io.etcd.jetcd.api.LeaseTimeToLiveResponse;
+import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.RangeResponse;
 import io.etcd.jetcd.api.TxnRequest;
 import io.etcd.jetcd.api.TxnResponse;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.ListedWaiter;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Shows and revokes locks. A revocation marks the holder's {@link LockEntry entry}, and deletes its user key, which
+ * Lists and revokes locks. A revocation marks the holder's {@link LockEntry entry}, and deletes its user key, which
  * tells the holder. The entry keeps its place and its etcd lease. The holder no longer renews or reuses that lease, so
  * the lock ends like the lock of a dead client. (O3)
  */
-final class EtcdDirectory implements LockDirectory {
+final class EtcdDirectory implements LockDirectory, LockListing {
+    private static final int KEYS_PER_STEP = 100;
+    private static final int READS_AT_ONCE = 8;
+
+    /** Follows the user keys, and precedes every character of a lock name. */
+    private static final ByteString FIRST = ByteString.copyFrom(new byte[] {1});
+
+    /** Never occurs in UTF-8. */
+    private static final ByteString LAST = ByteString.copyFrom(new byte[] {-1});
+
+    private static final ByteString NEXT = ByteString.copyFrom(new byte[] {0});
+
     private final EtcdMembers members;
     private final EtcdKeys keys;
     private final LockEntries entries;
@@ -80,7 +98,51 @@ final class EtcdDirectory implements LockDirectory {
 
     @Override
     public Optional<LockListing> listing() {
-        return Optional.of(new EtcdListing(members, keys, this));
+        return Optional.of(this);
+    }
+
+    /**
+     * Walks through the keys in their order. A cursor is the next key without the common start, so that no cursor leads
+     * to other keys.
+     */
+    @Override
+    public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
+        ByteString start = keys.startingWith(prefix);
+        ByteString from = cursor != null ? start.concat(parse(cursor)) : prefix.isEmpty() ? start.concat(FIRST) : start;
+        RangeRequest request = TxnParts.range(from, start.concat(LAST)).toBuilder()
+                .setKeysOnly(true)
+                .setLimit(KEYS_PER_STEP)
+                .build();
+        return members.call("list", KVGrpc.getRangeMethod(), request)
+                .flatMap(found -> Flux.fromIterable(found.getKvsList())
+                        .mapNotNull(stored -> keys.lockName(stored.getKey()))
+                        .filter(name -> name.startsWith(prefix))
+                        .distinct()
+                        // One foreign key must not hide all other locks.
+                        .flatMapSequential(name -> inspect(name).onErrorComplete(EtcdErrors::isForeign), READS_AT_ONCE)
+                        .collectList()
+                        .map(locks -> new ListedPage(locks, next(start, found))))
+                .onErrorStop(); // G11
+    }
+
+    private static ByteString parse(String cursor) {
+        try {
+            return ByteString.copyFrom(HexFormat.of().parseHex(cursor));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "cursor must come from the previous step, but was " + Texts.quoted(cursor), e);
+        }
+    }
+
+    /** Skips the remaining entries of the step's last lock, because the step has read that lock whole. */
+    private @Nullable String next(ByteString start, RangeResponse found) {
+        if (!found.getMore()) {
+            return null;
+        }
+        ByteString last = found.getKvs(found.getKvsCount() - 1).getKey();
+        String name = keys.lockName(last);
+        ByteString next = name != null && keys.raised(name).startsWith(start) ? keys.raised(name) : last.concat(NEXT);
+        return HexFormat.of().formatHex(next.substring(start.size()).toByteArray());
     }
 
     @Override
