@@ -3,8 +3,8 @@ package io.reactivelock.mysql;
 import static io.reactivelock.mysql.MySqlValues.ENDLESS;
 import static io.reactivelock.mysql.MySqlValues.NOW;
 import static io.reactivelock.mysql.MySqlValues.WRITABLE;
-import static io.reactivelock.mysql.MySqlValues.bytes;
 import static io.reactivelock.mysql.MySqlValues.number;
+import static io.reactivelock.sql.internal.SqlValues.bytes;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.Renewal;

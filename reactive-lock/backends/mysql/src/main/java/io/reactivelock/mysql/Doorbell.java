@@ -11,6 +11,7 @@ import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BackendTimes;
 import io.reactivelock.sql.internal.MySqlFailure;
+import io.reactivelock.sql.internal.SqlValues;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.time.Duration;
 import java.util.List;
@@ -140,7 +141,7 @@ final class Doorbell implements LossSignals {
 
     private static byte[] newAddress() {
         UUID random = UUID.randomUUID();
-        return MySqlValues.bytes(new Holder(random.getMostSignificantBits(), random.getLeastSignificantBits()));
+        return SqlValues.bytes(new Holder(random.getMostSignificantBits(), random.getLeastSignificantBits()));
     }
 
     private static LockBackendException closedBackend() {

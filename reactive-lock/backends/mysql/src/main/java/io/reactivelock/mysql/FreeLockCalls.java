@@ -4,8 +4,8 @@ import static io.reactivelock.mysql.MySqlCall.bound;
 import static io.reactivelock.mysql.MySqlValues.ENDLESS;
 import static io.reactivelock.mysql.MySqlValues.NOW;
 import static io.reactivelock.mysql.MySqlValues.WRITABLE;
-import static io.reactivelock.mysql.MySqlValues.bytes;
 import static io.reactivelock.mysql.MySqlValues.number;
+import static io.reactivelock.sql.internal.SqlValues.bytes;
 import static io.reactivelock.sql.internal.SqlValues.millis;
 
 import io.r2dbc.spi.Connection;

@@ -1,8 +1,8 @@
 package io.reactivelock.mysql;
 
-import static io.reactivelock.mysql.MySqlValues.bytes;
 import static io.reactivelock.mysql.MySqlValues.number;
 import static io.reactivelock.sql.internal.BackendCall.NO_LOCK;
+import static io.reactivelock.sql.internal.SqlValues.bytes;
 import static io.reactivelock.sql.internal.SqlValues.micros;
 import static io.reactivelock.sql.internal.SqlValues.millis;
 

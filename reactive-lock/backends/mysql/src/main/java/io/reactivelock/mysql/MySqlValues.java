@@ -1,14 +1,14 @@
 package io.reactivelock.mysql;
 
 import static io.reactivelock.sql.internal.SqlValues.value;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Readable;
 import io.reactivelock.Holder;
+import io.reactivelock.sql.internal.SqlValues;
 import java.nio.ByteBuffer;
 
-/** The stored forms of names, holders and times. */
+/** The stored forms of holders and times. */
 final class MySqlValues {
     /** The server's time at the start of the statement, in microseconds since 1970. No time zone affects it. */
     static final String NOW = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
@@ -25,20 +25,8 @@ final class MySqlValues {
         return connection.getMetadata().getDatabaseVersion().contains("MariaDB");
     }
 
-    static byte[] bytes(String name) {
-        return name.getBytes(UTF_8);
-    }
-
-    static byte[] bytes(Holder holder) {
-        return ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(holder.high())
-                .putLong(holder.low())
-                .array();
-    }
-
     static Holder holder(Readable row, int index) {
-        ByteBuffer bytes = ByteBuffer.wrap(value(row, index, byte[].class));
-        return new Holder(bytes.getLong(), bytes.getLong());
+        return SqlValues.holder(ByteBuffer.wrap(value(row, index, byte[].class)));
     }
 
     static long number(Readable row, int index) {

@@ -27,7 +27,7 @@ final class UnusedRows {
     /** Emits whether more rows may remain. */
     static Mono<Boolean> delete(MySqlConnections connections, String prefix, Duration unused) {
         long age = 1_000 * SqlValues.millis(unused);
-        List<Object> range = List.of(age, age, MySqlValues.bytes(prefix), SqlValues.prefixUpperBound(prefix));
+        List<Object> range = List.of(age, age, SqlValues.bytes(prefix), SqlValues.prefixUpperBound(prefix));
         return connections
                 .onPool(MySqlCall.rows(NO_LOCK, FIND, range, row -> SqlValues.value(row, 0, byte[].class)))
                 .flatMap(names -> names.isEmpty()

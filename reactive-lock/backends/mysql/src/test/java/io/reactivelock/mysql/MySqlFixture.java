@@ -13,6 +13,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Renewal;
+import io.reactivelock.sql.internal.SqlValues;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.ReplyDelay;
@@ -127,7 +128,7 @@ final class MySqlFixture implements AutoCloseable {
 
     /** Returns the holder as an SQL literal. */
     static String literal(Holder holder) {
-        return "x'" + HexFormat.of().formatHex(MySqlValues.bytes(holder)) + "'";
+        return "x'" + HexFormat.of().formatHex(SqlValues.bytes(holder)) + "'";
     }
 
     static AcquireCommand command(String name, Holder holder) {

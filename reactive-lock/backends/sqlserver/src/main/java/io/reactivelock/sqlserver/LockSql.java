@@ -1,5 +1,6 @@
 package io.reactivelock.sqlserver;
 
+import io.reactivelock.sql.internal.SqlValues;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -117,6 +118,11 @@ final class LockSql {
             """;
 
     private LockSql() {}
+
+    /** Returns the lowest name from a text on. No name is empty, or starts with a zero byte. */
+    static byte[] lowestFrom(String first) {
+        return first.isEmpty() ? new byte[] {0} : SqlValues.bytes(first);
+    }
 
     /**
      * Builds a renewal that returns the holders of the renewed leases. It also checks {@code released}: a statement can

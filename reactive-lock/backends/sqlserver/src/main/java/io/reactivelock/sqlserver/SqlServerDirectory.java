@@ -1,6 +1,8 @@
 package io.reactivelock.sqlserver;
 
-import static io.reactivelock.sqlserver.StoredBytes.bytes;
+import static io.reactivelock.sql.internal.SqlValues.bytes;
+import static io.reactivelock.sql.internal.SqlValues.value;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.Statement;
@@ -10,13 +12,11 @@ import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
+import io.reactivelock.sql.internal.DirectoryEntry;
 import io.reactivelock.sql.internal.SqlServerConnections;
 import io.reactivelock.sql.internal.SqlValues;
 import java.nio.ByteBuffer;
-import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -45,7 +45,7 @@ final class SqlServerDirectory implements LockDirectory, LockListing {
     @Override
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         String first = cursor != null && cursor.startsWith(prefix) ? cursor : prefix;
-        byte[] from = StoredBytes.from(first);
+        byte[] from = LockSql.lowestFrom(first);
         byte[] below = SqlValues.prefixUpperBound(prefix);
         return read("", LockSql.LIST, statement -> statement.bind("first", from).bind("below", below))
                 .map(SqlServerDirectory::page);
@@ -92,19 +92,13 @@ final class SqlServerDirectory implements LockDirectory, LockListing {
         if (row.getMetadata().getColumnMetadatas().size() == 1) {
             throw SqlServerErrors.readOnly(value(row, 0, String.class));
         }
-        String name = StoredBytes.name(value(row, 0, ByteBuffer.class));
-        Holder holder = StoredBytes.holder(value(row, 1, ByteBuffer.class));
+        String name = UTF_8.decode(value(row, 0, ByteBuffer.class)).toString();
+        Holder holder = SqlValues.holder(value(row, 1, ByteBuffer.class));
         long token = value(row, 2, Long.class);
         long remaining = value(row, 3, Long.class);
         long now = value(row, 4, Long.class);
-        // The token is the time of the grant, unless an earlier token or a fence was ahead of the clock.
-        Duration heldFor = token <= now ? Duration.of(now - token, ChronoUnit.MICROS) : null;
-        ListedHold hold = new ListedHold(holder, 1, token, Duration.of(remaining, ChronoUnit.MICROS), heldFor);
+        ListedHold hold = DirectoryEntry.grant(holder, 1, token, 1, now + remaining, now);
         return new ListedLock(name, 1, remaining > 0 ? List.of(hold) : List.of(), 0, List.of());
-    }
-
-    private static <T> T value(Row row, int index, Class<T> type) {
-        return Objects.requireNonNull(row.get(index, type));
     }
 
     private <T> Mono<List<T>> send(String name, String sql, UnaryOperator<Statement> bind, Function<Row, T> read) {

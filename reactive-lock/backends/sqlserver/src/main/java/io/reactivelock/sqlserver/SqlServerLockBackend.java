@@ -1,7 +1,7 @@
 package io.reactivelock.sqlserver;
 
-import static io.reactivelock.sqlserver.StoredBytes.bytes;
-import static io.reactivelock.sqlserver.StoredBytes.holder;
+import static io.reactivelock.sql.internal.SqlValues.bytes;
+import static io.reactivelock.sql.internal.SqlValues.holder;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Row;
@@ -186,7 +186,7 @@ public final class SqlServerLockBackend implements LockBackend {
                         "",
                         LockSql.FORGET,
                         statement -> statement
-                                .bind("first", StoredBytes.from(prefix))
+                                .bind("first", LockSql.lowestFrom(prefix))
                                 .bind("below", SqlValues.prefixUpperBound(prefix))
                                 .bind("micros", TimeUnit.MICROSECONDS.convert(unused)),
                         row -> true)

@@ -1,7 +1,7 @@
 package io.reactivelock.sqlserver;
 
 import static io.reactivelock.Waiting.PATIENCE;
-import static io.reactivelock.sqlserver.StoredBytes.bytes;
+import static io.reactivelock.sql.internal.SqlValues.bytes;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Readable;
 import io.r2dbc.spi.Statement;
+import io.reactivelock.Holder;
 import io.reactivelock.shared.internal.Texts;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -27,6 +29,24 @@ public final class SqlValues {
     /** Reads a column that is never null. */
     public static <T> T value(Readable row, int index, Class<T> type) {
         return Objects.requireNonNull(row.get(index, type));
+    }
+
+    /** Returns a name as MySQL and SQL Server store it. */
+    public static byte[] bytes(String name) {
+        return name.getBytes(UTF_8);
+    }
+
+    /** Returns a holder as MySQL and SQL Server store it. */
+    public static byte[] bytes(Holder holder) {
+        return ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(holder.high())
+                .putLong(holder.low())
+                .array();
+    }
+
+    /** Reads the result of {@link #bytes(Holder)}. */
+    public static Holder holder(ByteBuffer bytes) {
+        return new Holder(bytes.getLong(), bytes.getLong());
     }
 
     /** Converts microseconds, such as a reading of the server's clock or the difference between two readings. */
