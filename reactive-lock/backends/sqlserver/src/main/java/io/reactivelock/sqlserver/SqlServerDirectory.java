@@ -5,7 +5,6 @@ import static io.reactivelock.sql.internal.SqlValues.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.r2dbc.spi.Row;
-import io.r2dbc.spi.Statement;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
@@ -13,27 +12,26 @@ import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import io.reactivelock.sql.internal.DirectoryEntry;
-import io.reactivelock.sql.internal.SqlServerConnections;
 import io.reactivelock.sql.internal.SqlValues;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The directory of the locks. Each call is one request. Waiters poll, so the table knows none. (O1, O2, O3) */
 final class SqlServerDirectory implements LockDirectory, LockListing {
-    private final SqlServerConnections connections;
+    private final SqlServerLockBackend backend;
 
-    SqlServerDirectory(SqlServerConnections connections) {
-        this.connections = connections;
+    SqlServerDirectory(SqlServerLockBackend backend) {
+        this.backend = backend;
     }
 
     @Override
     public Mono<ListedLock> inspect(String name) {
-        return read(name, LockSql.INSPECT, statement -> statement.bind("name", bytes(name)))
+        return read(name, LockSql.INSPECT, Map.of("name", bytes(name)))
                 .flatMap(rows -> Mono.justOrEmpty(held(rows).stream().findFirst()));
     }
 
@@ -47,8 +45,7 @@ final class SqlServerDirectory implements LockDirectory, LockListing {
         String first = cursor != null && cursor.startsWith(prefix) ? cursor : prefix;
         byte[] from = LockSql.lowestFrom(first);
         byte[] below = SqlValues.prefixUpperBound(prefix);
-        return read("", LockSql.LIST, statement -> statement.bind("first", from).bind("below", below))
-                .map(SqlServerDirectory::page);
+        return read("", LockSql.LIST, Map.of("first", from, "below", below)).map(SqlServerDirectory::page);
     }
 
     /** Makes a step of the held rows. A row beyond a full step starts the next one. */
@@ -65,26 +62,23 @@ final class SqlServerDirectory implements LockDirectory, LockListing {
 
     @Override
     public Mono<Boolean> revoke(String name, ListedHold hold) {
-        UnaryOperator<Statement> bind =
-                statement -> grant(statement, name, hold).bind("holder", bytes(hold.holder()));
-        return send(name, LockSql.REVOKE, bind, row -> true).map(rows -> !rows.isEmpty());
+        Map<String, Object> values = Map.of(
+                "name", bytes(name),
+                "standIn", bytes(hold.standIn()),
+                "token", hold.token(),
+                "holder", bytes(hold.holder()));
+        return send(name, LockSql.REVOKE, values, row -> true).map(rows -> !rows.isEmpty());
     }
 
     @Override
     public Mono<Void> release(String name, ListedHold hold) {
-        return send(name, LockSql.RELEASE_REVOKED, statement -> grant(statement, name, hold), row -> true)
-                .then();
+        Map<String, Object> grant =
+                Map.of("name", bytes(name), "standIn", bytes(hold.standIn()), "token", hold.token());
+        return send(name, LockSql.RELEASE_REVOKED, grant, row -> true).then();
     }
 
-    private static Statement grant(Statement statement, String name, ListedHold hold) {
-        return statement
-                .bind("name", bytes(name))
-                .bind("standIn", bytes(hold.standIn()))
-                .bind("token", hold.token());
-    }
-
-    private Mono<List<ListedLock>> read(String name, String sql, UnaryOperator<Statement> bind) {
-        return send(name, LockSql.IF_READ_ONLY + sql, bind, SqlServerDirectory::lock);
+    private Mono<List<ListedLock>> read(String name, String sql, Map<String, Object> values) {
+        return send(name, LockSql.IF_READ_ONLY + sql, values, SqlServerDirectory::lock);
     }
 
     /** Reads a row as a lock, which has no hold if it is free. */
@@ -101,11 +95,7 @@ final class SqlServerDirectory implements LockDirectory, LockListing {
         return new ListedLock(name, 1, remaining > 0 ? List.of(hold) : List.of(), 0, List.of());
     }
 
-    private <T> Mono<List<T>> send(String name, String sql, UnaryOperator<Statement> bind, Function<Row, T> read) {
-        return connections
-                .send(sql, bind, read)
-                .collectList()
-                .onErrorMap(e -> SqlServerErrors.of(name, e))
-                .onErrorStop(); // G11
+    private <T> Mono<List<T>> send(String name, String sql, Map<String, Object> values, Function<Row, T> read) {
+        return backend.send(name, sql, values, read).collectList().onErrorStop(); // G11
     }
 }

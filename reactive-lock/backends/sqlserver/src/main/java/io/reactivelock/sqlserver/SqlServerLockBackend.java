@@ -2,6 +2,7 @@ package io.reactivelock.sqlserver;
 
 import static io.reactivelock.sql.internal.SqlValues.bytes;
 import static io.reactivelock.sql.internal.SqlValues.holder;
+import static io.reactivelock.sql.internal.SqlValues.value;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Row;
@@ -22,10 +23,12 @@ import io.reactivelock.sql.internal.SqlServerFailure;
 import io.reactivelock.sql.internal.SqlValues;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -101,25 +104,18 @@ public final class SqlServerLockBackend implements LockBackend {
     }
 
     private Mono<AttemptResult> take(String sql, AcquireCommand command) {
-        return send(
-                        command.name(),
-                        sql,
-                        statement -> statement
-                                .bind("name", bytes(command.name()))
-                                .bind("holder", bytes(command.holder()))
-                                .bind("above", command.tokenAbove())
-                                .bind("millis", millis(command.leaseTime())),
-                        row -> Objects.requireNonNull(row.get(0, Long.class)))
+        Map<String, Object> values = Map.of(
+                "name", bytes(command.name()),
+                "holder", bytes(command.holder()),
+                "above", command.tokenAbove(),
+                "millis", millis(command.leaseTime()));
+        return send(command.name(), sql, values, row -> value(row, 0, Long.class))
                 .next()
                 .map(token -> new Granted(token, 1, false, LEASE_TIMES.roundUp(command.leaseTime())));
     }
 
     private Mono<AttemptResult> look(String name) {
-        return send(
-                        name,
-                        LockSql.LOOK,
-                        statement -> statement.bind("name", bytes(name)),
-                        row -> Objects.requireNonNull(row.get(0, Long.class)))
+        return send(name, LockSql.LOOK, Map.of("name", bytes(name)), row -> value(row, 0, Long.class))
                 .next()
                 .map(millis -> new Busy(Duration.ofMillis(Math.max(1, millis))));
     }
@@ -144,20 +140,15 @@ public final class SqlServerLockBackend implements LockBackend {
     }
 
     private Flux<RenewalResult> renewTogether(List<Renewal> due) {
-        return send(
-                        due.get(0).name(),
-                        LockSql.renew(due.size()),
-                        statement -> {
-                            for (int i = 0; i < due.size(); i++) {
-                                Renewal renewal = due.get(i);
-                                statement
-                                        .bind("name" + i, bytes(renewal.name()))
-                                        .bind("holder" + i, bytes(renewal.holder()))
-                                        .bind("millis" + i, millis(renewal.leaseTime()));
-                            }
-                            return statement;
-                        },
-                        row -> holder(Objects.requireNonNull(row.get(0, ByteBuffer.class))))
+        Map<String, Object> values = new HashMap<>();
+        for (int i = 0; i < due.size(); i++) {
+            Renewal renewal = due.get(i);
+            values.put("name" + i, bytes(renewal.name()));
+            values.put("holder" + i, bytes(renewal.holder()));
+            values.put("millis" + i, millis(renewal.leaseTime()));
+        }
+        Function<Row, Holder> read = row -> holder(value(row, 0, ByteBuffer.class));
+        return send(due.get(0).name(), LockSql.renew(due.size()), values, read)
                 .collect(Collectors.toSet())
                 .flatMapIterable(held ->
                         due.stream().map(renewal -> result(renewal, held)).toList());
@@ -171,30 +162,25 @@ public final class SqlServerLockBackend implements LockBackend {
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
-        return send(
-                        name,
-                        LockSql.RELEASE,
-                        statement -> statement.bind("name", bytes(name)).bind("holder", bytes(holder)),
-                        row -> true)
-                .next()
-                .defaultIfEmpty(false);
+        return send(name, LockSql.RELEASE, Map.of("name", bytes(name), "holder", bytes(holder)), row -> true)
+                .hasElements();
     }
 
     @Override
     public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
-        return send(
-                        "",
-                        LockSql.FORGET,
-                        statement -> statement
-                                .bind("first", LockSql.lowestFrom(prefix))
-                                .bind("below", SqlValues.prefixUpperBound(prefix))
-                                .bind("micros", TimeUnit.MICROSECONDS.convert(unused)),
-                        row -> true)
-                .count()
-                .map(rows -> rows == LockSql.FORGOTTEN_PER_STEP);
+        Map<String, Object> values = Map.of(
+                "first", LockSql.lowestFrom(prefix),
+                "below", SqlValues.prefixUpperBound(prefix),
+                "micros", TimeUnit.MICROSECONDS.convert(unused));
+        return send("", LockSql.FORGET, values, row -> true).count().map(rows -> rows == LockSql.FORGOTTEN_PER_STEP);
     }
 
-    private <T> Flux<T> send(String lockName, String sql, UnaryOperator<Statement> bind, Function<Row, T> read) {
+    /** Binds the values in the order of their names, so that the server sees one form of each statement. */
+    <T> Flux<T> send(String lockName, String sql, Map<String, Object> values, Function<Row, T> read) {
+        UnaryOperator<Statement> bind = statement -> {
+            new TreeMap<>(values).forEach(statement::bind);
+            return statement;
+        };
         return connections
                 .send(sql, bind, read)
                 .onErrorMap(e -> !SqlServerFailure.isDuplicateKey(e), e -> SqlServerErrors.of(lockName, e));
@@ -216,7 +202,7 @@ public final class SqlServerLockBackend implements LockBackend {
 
     @Override
     public Optional<LockDirectory> directory() {
-        return Optional.of(new SqlServerDirectory(connections));
+        return Optional.of(new SqlServerDirectory(this));
     }
 
     @Override
