@@ -1,10 +1,9 @@
 package io.reactivelock.sql.internal.drivers;
 
+import io.reactivelock.shared.internal.Warnings;
 import java.net.SocketOption;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import jdk.net.ExtendedSocketOptions;
-import reactor.util.Loggers;
 
 /**
  * The TCP keep-alive options that fail a connection without unacknowledged data 30 s after the peer's last packet: 10 s
@@ -17,8 +16,6 @@ enum KeepAliveOption {
     INTERVAL("TCP_KEEPINTVL", 5),
     COUNT("TCP_KEEPCNT", 4),
     IDLE("TCP_KEEPIDLE", 10);
-
-    private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
 
     /** The option's name in Netty's native transports. */
     final String nativeName;
@@ -41,11 +38,8 @@ enum KeepAliveOption {
                         case IDLE -> ExtendedSocketOptions.TCP_KEEPIDLE;
                     });
         } catch (NoClassDefFoundError withoutModule) {
-            if (!HAS_WARNED.getAndSet(true)) {
-                Loggers.getLogger(KeepAliveOption.class)
-                        .warn("The Java module jdk.net is missing, so the guard may find a dead connection only at its"
-                                + " silenceLimit. Start Java with --add-modules jdk.net.");
-            }
+            Warnings.logOnce("The Java module jdk.net is missing, so the guard may find a dead connection only at its"
+                    + " silenceLimit. Start Java with --add-modules jdk.net.");
             return Optional.empty();
         }
     }
