@@ -30,7 +30,7 @@ local now = call('TIME')
 local time = now[1] .. string.sub('00000' .. now[2], -6)
 local queue = loadfile('queue.lua')(time)
 
-local tools = {add = queue.add, hex = queue.hex}
+local tools = {add = queue.add, hex = queue.hex, overwrite = queue.overwrite}
 
 function tools.bytes(hex)
   return (string.gsub(hex, '..', function(digits) return string.char(tonumber(digits, 16)) end))
@@ -45,14 +45,6 @@ function tools.get(key)
     error(value.err, 0)
   end
   return false
-end
-
--- Replaces a value and keeps its expiry, also on a server that is out of memory; queue.lua explains the ZREM.
-function tools.overwrite(key, value, queue_key)
-  if try('SET', key, value, 'KEEPTTL').err then
-    try('ZREM', queue_key, '')
-    call('SET', key, value, 'KEEPTTL')
-  end
 end
 
 local openers = {}

@@ -72,9 +72,10 @@ end
 
 -- Replaces a value and keeps its expiry. A release must succeed on a server that is out of memory, but such a server
 -- refuses a script whose first write is a SET. A ZREM that removes nothing then serves as the first write.
-local function overwrite(key, value)
+-- Only a legacy lock needs to name the key of its queue.
+local function overwrite(key, value, queue_key)
   if try('SET', key, value, 'KEEPTTL').err then
-    try('ZREM', key .. ':wait', '')
+    try('ZREM', queue_key or key .. ':wait', '')
     call('SET', key, value, 'KEEPTTL')
   end
 end
