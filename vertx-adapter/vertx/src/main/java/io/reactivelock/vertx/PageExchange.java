@@ -11,7 +11,6 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -82,35 +81,7 @@ final class PageExchange {
         }
         response.setStatusCode(reply.status());
         reply.headers().forEach(response::putHeader);
-        if (reply.isStream()) {
-            response.setChunked(true);
-            reply.stream()
-                    .concatMap(this::send, 0)
-                    .takeWhile(isSent -> isSent)
-                    .subscribe(null, this::fail, () -> context.runOnContext(now -> end()));
-        } else {
-            var _ = response.end(reply.body()); // a failure means that the browser has left
-        }
-    }
-
-    /**
-     * Emits whether an update has left. The next one is requested only then, so that none queues up. An update also
-     * finds a closed connection, because the response's only close handler may be in use by Vert.x Web.
-     */
-    private Mono<Boolean> send(String update) {
-        return Mono.create(sink -> context.runOnContext(now -> {
-            if (isOver()) {
-                sink.success(false);
-            } else {
-                response.write(update).onComplete(sent -> sink.success(sent.succeeded()));
-            }
-        }));
-    }
-
-    private void end() {
-        if (!isOver()) {
-            var _ = response.end();
-        }
+        var _ = response.end(reply.body()); // a failure means that the browser has left
     }
 
     private void fail(Throwable failure) {

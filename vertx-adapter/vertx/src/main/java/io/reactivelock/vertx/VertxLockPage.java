@@ -12,7 +12,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handler that serves the web page of a lock store, with live updates, on any one path. It needs the artifact
+ * A handler that serves the web page of a lock store on any one path. It needs the artifact
  * {@code reactive-lock-operate}. Thread-safe: one handler can serve all verticles.
  *
  * <pre>{@code
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * unless a request comes with a viewer that {@linkplain PageViewer#revokingAs may revoke}.
  *
  * <p>No call blocks, and the response is written on the caller's context. A body of more than {@link
- * PageRequest#MAX_BODY_BYTES} bytes gets status 413. A slow browser gets its next update after it has taken the last.
+ * PageRequest#MAX_BODY_BYTES} bytes gets status 413.
  */
 public final class VertxLockPage implements Handler<HttpServerRequest> {
     private final Vertx vertx;
@@ -36,7 +36,7 @@ public final class VertxLockPage implements Handler<HttpServerRequest> {
     }
 
     /**
-     * Creates the handler. It needs no closing: live updates end with their connections.
+     * Creates the handler. It needs no closing.
      *
      * @param vertx the Vertx of the HTTP server
      * @param page the page of the lock store

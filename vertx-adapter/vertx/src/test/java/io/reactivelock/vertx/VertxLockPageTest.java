@@ -12,23 +12,18 @@ import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.operate.page.PageRequest;
 import io.reactivelock.operate.page.PageViewer;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
-import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.auth.User;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.handler.BodyHandler;
 import io.vertx.ext.web.handler.SimpleAuthenticationHandler;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -39,7 +34,6 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("The web page on Vert.x")
 class VertxLockPageTest {
-    private static final Duration STEP = Duration.ofMillis(200);
     private static final PageViewer ANN = PageViewer.readOnly().revokingAs("ann");
 
     private final Vertx vertx = Vertx.vertx();
@@ -52,12 +46,6 @@ class VertxLockPageTest {
     private final VertxLockPage page = VertxLockPage.create(vertx, LockPage.create(operations, "memory"));
     private final Lease lease =
             Objects.requireNonNull(locks.acquire(LockRequest.of("item:1")).block(PATIENCE));
-
-    /** Counts the names that the page has rendered for the route /counted. */
-    private final AtomicInteger rendered = new AtomicInteger();
-
-    private final Promise<Context> arrived = Promise.promise();
-    private final Promise<Void> left = Promise.promise();
 
     private int port;
 
@@ -72,11 +60,6 @@ class VertxLockPageTest {
                         .authenticate(route -> vertx.timer(20).map(User.fromName("ann"))));
         router.route("/plain").handler(route -> page.handle(route.request()));
         router.route("/read/forgotten").handler(route -> page.handle(route.request(), ANN));
-        router.route("/counted").handler(route -> {
-            route.request().connection().closeHandler(left::tryComplete);
-            page.handle(route.request(), ANN.masked(name -> rendered.incrementAndGet() < 0));
-            arrived.complete(vertx.getOrCreateContext());
-        });
         router.route()
                 .handler(route -> page.handle(route.request(), ANN, route.body().buffer()));
         port = await(vertx.createHttpServer().requestHandler(router).listen(0, "127.0.0.1"))
@@ -139,45 +122,5 @@ class VertxLockPageTest {
 
         assertThat(reply.status()).isEqualTo(500);
         assertThat(reply.body()).contains("Pass it to handle");
-    }
-
-    @Test
-    @DisplayName("sends updates, and stops when the browser has left")
-    void sendsUpdatesUntilTheBrowserLeaves() throws TimeoutException {
-        Promise<HttpClientResponse> seen = Promise.promise();
-        http.request(HttpMethod.GET, port, "127.0.0.1", "/counted")
-                .compose(request -> request.putHeader("Accept", "text/event-stream")
-                        .send()
-                        .onSuccess(response -> response.exceptionHandler(seen::tryFail)
-                                .handler(update -> {
-                                    if (update.toString().contains("item:1")) {
-                                        seen.tryComplete(response);
-                                    }
-                                })))
-                .onFailure(seen::tryFail);
-        pass(Duration.ofSeconds(5));
-        HttpClientResponse response = await(seen.future());
-        assertThat(rendered).as("several updates").hasValueGreaterThan(1);
-        assertThat(response.getHeader("Content-Type")).isEqualTo("text/event-stream");
-
-        await(response.request().connection().close());
-        await(left.future());
-        pass(Duration.ofSeconds(5));
-        rendered.set(0);
-        pass(Duration.ofSeconds(10));
-        assertThat(rendered).hasValue(0);
-    }
-
-    /** Moves the time in step with the server's event loop, so that the machine's speed changes no count. */
-    private void pass(Duration span) throws TimeoutException {
-        Context server = await(arrived.future());
-        for (long step = 0; step < span.dividedBy(STEP); step++) {
-            Promise<Void> passed = Promise.promise();
-            server.runOnContext(now -> {
-                time.advanceTimeBy(STEP);
-                passed.complete();
-            });
-            await(passed.future());
-        }
     }
 }

@@ -4,21 +4,18 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.Holder;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.Revocation;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import reactor.core.Disposable;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
  * The web page of one lock store, for any HTTP server. The page has a single address, at any path. A host passes each
- * request to {@link #respond}: a GET for the document, GETs for server-sent events and for JSON, and a POST for each
- * revocation. Every request but the first has a query. A host that cannot stream answers a request that accepts {@code
- * text/event-stream} with status 204, and the browser polls.
+ * request to {@link #respond}: a GET for the document, GETs for JSON, and a POST for each revocation. Every request but
+ * the first has a query. The browser polls for updates.
  *
  * <p>The host authenticates each request, and states the caller's permissions in a {@link PageViewer}. The JSON is
  * private to the page, and can change in any version.
@@ -29,16 +26,6 @@ import reactor.core.publisher.Mono;
  */
 @CheckReturnValue
 public final class LockPage {
-    /** The browser then connects again, so the host checks its rights again. */
-    static final Duration STREAM_TIME = Duration.ofMinutes(5);
-
-    private static final Duration BETWEEN_UPDATES = Duration.ofSeconds(1);
-
-    /** The first updates come faster, to show the first rows soon. */
-    private static final Duration BETWEEN_FIRST_UPDATES = Duration.ofMillis(200);
-
-    private static final int FIRST_UPDATES = 5;
-
     private final LockOperations operations;
     private final Document document;
     private final List<LockSource> sources;
@@ -88,11 +75,7 @@ public final class LockPage {
 
     private Mono<PageReply> get(PageRequest request, PageViewer viewer) {
         Map<String, String> query = request.parameters();
-        if (query.containsKey("view")) {
-            return read(query, viewer);
-        }
-        return Mono.just(
-                request.wantsUpdates() ? PageReply.events(updates(viewer)) : PageReply.document(document.html(viewer)));
+        return query.containsKey("view") ? read(query, viewer) : Mono.just(PageReply.document(document.html(viewer)));
     }
 
     private Mono<PageReply> post(PageRequest request, PageViewer viewer) {
@@ -102,18 +85,6 @@ public final class LockPage {
         return request.isJson()
                 ? revoke(PageJson.parse(request.body()), viewer)
                 : refused(415, "a revocation must have the type application/json");
-    }
-
-    /** Emits the overview at once, and then every second. A slow subscriber skips updates. */
-    private Flux<String> updates(PageViewer viewer) {
-        return Flux.concat(
-                        Flux.interval(Duration.ZERO, BETWEEN_FIRST_UPDATES, operations.scheduler())
-                                .take(FIRST_UPDATES),
-                        Flux.interval(BETWEEN_UPDATES, operations.scheduler()))
-                .take(STREAM_TIME, operations.scheduler())
-                .onBackpressureLatest()
-                .map(tick -> overview(viewer).toString())
-                .onErrorStop(); // G11
     }
 
     private Mono<PageReply> read(Map<String, String> query, PageViewer viewer) {

@@ -3,6 +3,7 @@ package io.reactivelock.operate.page;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,8 +15,8 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -26,19 +27,13 @@ import reactor.core.publisher.Mono;
  *
  * <p>The server answers only to IP addresses, to {@code localhost}, to the host name of its address, and to the names
  * that you add. Another site therefore cannot read it by pointing its own name at this machine. It has at most 48
- * workers and 32 streams; further browsers poll. It drops a request after 40 s. Thread-safe.
+ * workers. It drops a request after 40 s. Thread-safe.
  */
 public final class LockPageServer implements AutoCloseable {
-    static final int MAX_STREAMS = 32;
     static final String KEY_HEADER = "X-Lock-Page-Key";
 
-    private static final int THREADS = MAX_STREAMS + 16;
+    private static final int THREADS = 48;
     private static final Duration REQUEST_TIME = Duration.ofSeconds(40);
-
-    /** Ends a stream within the time of a request. The browser then connects again. */
-    private static final int EVENTS_PER_STREAM = 30;
-
-    private static final int CHUNKED = 0;
     private static final int NO_BODY = -1;
     private static final int KEY_BYTES = 16;
     private static final Pattern HOST_NAME = Pattern.compile("[\\w.-]{1,253}");
@@ -49,7 +44,6 @@ public final class LockPageServer implements AutoCloseable {
     private final PageViewer reader;
     private final String key;
     private final Pattern ownHosts;
-    private final Semaphore streams = new Semaphore(MAX_STREAMS);
     private final ServerThreads workers;
     private final HttpServer server;
     private final URI uri;
@@ -140,42 +134,31 @@ public final class LockPageServer implements AutoCloseable {
     }
 
     private void handle(HttpExchange http) throws IOException {
-        PageReply reply;
-        try (WorkerSubscriber<PageReply> replies =
-                WorkerSubscriber.of(reply(http).flux())) {
-            reply = replies.next().orElseThrow();
-        }
-        if (!reply.isStream()) {
-            send(http, reply);
-        } else if (streams.tryAcquire()) {
-            try {
-                send(http, reply);
-            } finally {
-                streams.release();
-            }
-        } else {
-            send(http, PageReply.error(503, "the server has at most " + MAX_STREAMS + " streams; poll"));
-        }
-    }
-
-    private static void send(HttpExchange http, PageReply reply) throws IOException {
+        PageReply reply = await(reply(http));
         reply.headers().forEach(http.getResponseHeaders()::set);
         if (http.getRequestMethod().equals("HEAD")) {
             http.sendResponseHeaders(reply.status(), NO_BODY);
             return;
         }
         byte[] body = reply.body().getBytes(StandardCharsets.UTF_8);
-        http.sendResponseHeaders(reply.status(), reply.isStream() ? CHUNKED : body.length);
+        http.sendResponseHeaders(reply.status(), body.length);
         OutputStream out = http.getResponseBody();
         out.write(body);
-        try (WorkerSubscriber<String> events =
-                WorkerSubscriber.of(reply.stream().take(EVENTS_PER_STREAM))) {
-            for (Optional<String> event = events.next(); event.isPresent(); event = events.next()) {
-                out.write(event.get().getBytes(StandardCharsets.UTF_8));
-                out.flush();
-            }
-        }
         out.close();
+    }
+
+    /** Waits in the handler, because the JDK's server leaks a broken connection unless the handler throws. */
+    private static PageReply await(Mono<PageReply> reply) throws IOException {
+        CompletableFuture<PageReply> arrived = reply.toFuture();
+        try {
+            return arrived.get();
+        } catch (ExecutionException e) {
+            throw new IOException("the page has failed", e);
+        } catch (InterruptedException e) {
+            arrived.cancel(false);
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the request took too long, or the server has closed");
+        }
     }
 
     private Mono<PageReply> reply(HttpExchange http) throws IOException {

@@ -2,39 +2,31 @@ package io.reactivelock.operate.page;
 
 import java.util.HashMap;
 import java.util.Map;
-import reactor.core.publisher.Flux;
 
 /**
- * The HTTP reply of a {@link LockPage}. A host writes the status, the headers, the body, and then the stream, all in
- * UTF-8. Immutable and thread-safe.
+ * The HTTP reply of a {@link LockPage}. A host writes the status, the headers and the body, in UTF-8. Immutable and
+ * thread-safe.
  */
 public final class PageReply {
-    static final String EVENT_STREAM = "text/event-stream";
     private static final String HTML = "text/html;charset=UTF-8";
     private static final int METHOD_NOT_ALLOWED = 405;
 
     private final int status;
     private final String contentType;
     private final String body;
-    private final Flux<String> stream;
 
-    private PageReply(int status, String contentType, String body, Flux<String> stream) {
+    private PageReply(int status, String contentType, String body) {
         this.status = status;
         this.contentType = contentType;
         this.body = body;
-        this.stream = stream;
     }
 
     static PageReply document(String html) {
-        return new PageReply(200, HTML, html, Flux.empty());
-    }
-
-    static PageReply events(Flux<String> updates) {
-        return new PageReply(200, EVENT_STREAM, "", updates.map(json -> "data:" + json + "\n\n"));
+        return new PageReply(200, HTML, html);
     }
 
     static PageReply json(int status, PageJson json) {
-        return new PageReply(status, "application/json", json.toString(), Flux.empty());
+        return new PageReply(status, "application/json", json.toString());
     }
 
     static PageReply error(int status, String message) {
@@ -44,11 +36,6 @@ public final class PageReply {
     /** {@return the HTTP status} */
     public int status() {
         return status;
-    }
-
-    /** {@return the media type, which {@link #headers()} also contains} */
-    public String contentType() {
-        return contentType;
     }
 
     /** {@return the headers: the media type, and the rules against caching, framing and foreign scripts} */
@@ -61,30 +48,14 @@ public final class PageReply {
             headers.put("Content-Security-Policy", Document.POLICY + "; frame-ancestors 'none'");
             headers.put("X-Frame-Options", "DENY");
         }
-        if (isStream()) {
-            headers.put("X-Accel-Buffering", "no"); // nginx would hold the events back
-        }
         if (status == METHOD_NOT_ALLOWED) {
             headers.put("Allow", "GET, POST");
         }
         return Map.copyOf(headers);
     }
 
-    /** {@return the whole body, or the empty string for a stream} */
+    /** {@return the body} */
     public String body() {
         return body;
-    }
-
-    /** {@return whether the reply is a stream of server-sent events} */
-    public boolean isStream() {
-        return contentType.equals(EVENT_STREAM);
-    }
-
-    /**
-     * {@return the framed events, or no element if the reply is no stream} Flush after each element, and cancel when
-     * the connection closes. The stream completes after five minutes, and a slow subscriber skips events.
-     */
-    public Flux<String> stream() {
-        return stream;
     }
 }

@@ -53,10 +53,6 @@ public final class PageRequest {
         return parameters;
     }
 
-    boolean wantsUpdates() {
-        return header("Accept").contains(PageReply.EVENT_STREAM);
-    }
-
     /** A form of another site cannot send this type, and a script of another site needs the server's consent. */
     boolean isJson() {
         return header("Content-Type").split(";", -1)[0].strip().equals("application/json");

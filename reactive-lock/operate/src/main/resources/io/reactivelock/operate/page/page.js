@@ -7,7 +7,6 @@ const PARTS = {
   events: 'The recent events cannot be read.'};
 
 let overview = null;
-let transport = 'Connecting';
 let connectionFailure = null;
 let search = null;
 
@@ -114,7 +113,7 @@ function showProblems() {
     ['The chosen lock cannot be read.', chosen?.failure]].filter(([, message]) => message);
   fill(at('problems'), problems.map(([what, why]) => make('p', '', make('b', '', what), ' ', untrusted(why))));
   const storeFails = overview?.problems.length > 0;
-  fill(at('live'), connectionFailure ? 'Offline' : storeFails ? 'Store fails' : transport);
+  fill(at('live'), connectionFailure ? 'Offline' : storeFails ? 'Store fails' : overview ? 'Live' : 'Connecting');
   at('live').className = connectionFailure || storeFails ? 'stop' : overview ? 'good' : '';
   at('page').classList.toggle('stale', Boolean(connectionFailure || (overview && failing('list', 'rows'))));
 }
@@ -225,9 +224,9 @@ function start() {
   at('page').hidden = false;
   const kind = ['lock', 'permits'].find(each => fragment.get(each));
   choose(kind ? {kind, name: fragment.get(kind)} : null);
-  follow((update, by) => {
+  follow(update => {
     const first = !overview;
-    [overview, transport, connectionFailure] = [update, by, null];
+    [overview, connectionFailure] = [update, null];
     if (first) startSearch();
     render();
   }, failure => {

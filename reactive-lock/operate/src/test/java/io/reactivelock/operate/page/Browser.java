@@ -133,7 +133,7 @@ final class Browser implements AutoCloseable {
         Files.write(folder.resolve(name + ".png"), Base64.getDecoder().decode(image));
     }
 
-    void devTools(String command, Map<String, ?> parameters) {
+    private void devTools(String command, Map<String, ?> parameters) {
         post("/goog/cdp/execute", Map.of("cmd", command, "params", parameters));
     }
 

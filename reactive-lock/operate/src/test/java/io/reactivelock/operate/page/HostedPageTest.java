@@ -32,7 +32,7 @@ import reactor.core.publisher.Mono;
 
 @Tag("nightly")
 @ExtendWith(ChromeDriverExtension.class)
-@DisplayName("The page in Chromium, under a path of a host that has no streams and drops the security headers")
+@DisplayName("The page in Chromium, under a path of a host that drops the security headers")
 class HostedPageTest {
     private static final String NAMES = "#rows td:first-child";
 
@@ -117,7 +117,7 @@ class HostedPageTest {
         PageScene.hold(backend, "az", Permits.LOCK);
         store.before = Mono.delay(Duration.ofMillis(500));
         browser.open(address);
-        browser.awaitText("#live", "Polling");
+        browser.awaitText("#live", "Live");
         browser.press("/a");
         eventually(() -> assertThat(browser.text("#progress")).isEqualTo("1 found"));
         assertThat(browser.texts(NAMES)).containsExactly("az");
@@ -147,11 +147,7 @@ class HostedPageTest {
                 http.getRequestHeaders()::getFirst,
                 new String(http.getRequestBody().readAllBytes(), UTF_8));
         PageReply reply = page.respond(request, viewer).block();
-        if (reply.isStream()) {
-            http.sendResponseHeaders(204, -1);
-        } else {
-            send(http, reply.status(), reply.contentType(), reply.body());
-        }
+        send(http, reply.status(), reply.headers().get("Content-Type"), reply.body());
     }
 
     private static void send(HttpExchange http, int status, String type, String body) throws IOException {

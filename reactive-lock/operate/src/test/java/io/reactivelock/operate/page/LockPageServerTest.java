@@ -25,13 +25,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("The page's server")
 class LockPageServerTest {
     private static final InetSocketAddress LOOPBACK = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    private static final String STREAM =
-            "GET /?updates=1 HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n";
 
     private final InMemoryLockBackend backend = InMemoryLockBackend.create();
     private final FencingToken grant = PageScene.hold(backend, "job", Permits.LOCK);
@@ -42,7 +39,9 @@ class LockPageServerTest {
     @AfterEach
     void close() throws IOException {
         server.close();
-        closeSockets();
+        for (Socket socket : sockets) {
+            socket.close();
+        }
     }
 
     @Test
@@ -100,39 +99,6 @@ class LockPageServerTest {
     }
 
     @Test
-    @DisplayName("limits its streams, serves other requests meanwhile, and frees the place of a closed stream")
-    void limitsConcurrentStreams() throws IOException {
-        server = LockPageServer.start(page, LOOPBACK, List.of());
-        for (int i = 0; i < LockPageServer.MAX_STREAMS; i++) {
-            assertThat(status(send(STREAM))).isEqualTo(200);
-        }
-        assertThat(status(send(STREAM))).isEqualTo(503);
-        assertThat(status(send("GET /?view=overview HTTP/1.1\r\nHost: localhost\r\n\r\n")))
-                .isEqualTo(200);
-
-        closeSockets();
-        eventually(() -> assertThat(status(send(STREAM))).isEqualTo(200));
-    }
-
-    @Test
-    @DisplayName("ends a stream cleanly before the time of a request is over")
-    void endsAStreamBeforeTheRequestTimesOut() throws IOException {
-        VirtualTimeScheduler time = VirtualTimeScheduler.create();
-        LockPage virtual = LockPage.create(LockOperations.create(backend).scheduler(time), "memory");
-        server = new LockPageServer(virtual, LOOPBACK, null, List.of(), PATIENCE);
-        BufferedReader lines =
-                new BufferedReader(new InputStreamReader(send(STREAM).getInputStream(), UTF_8));
-        int events = 0;
-        for (String line = lines.readLine(); !line.equals("0"); line = lines.readLine()) {
-            if (line.startsWith("data:")) {
-                events++;
-                time.advanceTimeBy(Duration.ofMillis(events < 5 ? 200 : 1000));
-            }
-        }
-        assertThat(events).isEqualTo(30);
-    }
-
-    @Test
     @DisplayName("drops a client that stalls in its request")
     void dropsAStalledClient() throws IOException {
         server = new LockPageServer(page, LOOPBACK, null, List.of(), Duration.ofMillis(100));
@@ -141,17 +107,17 @@ class LockPageServerTest {
     }
 
     @Test
-    @DisplayName("ends its streams and threads when it closes")
-    void endsItsStreamsAndThreadsOnClose() throws IOException {
+    @DisplayName("ends its connections and threads when it closes")
+    void endsItsConnectionsAndThreadsOnClose() throws IOException {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         server = LockPageServer.start(page, LOOPBACK, List.of());
-        Socket stream = send(STREAM);
-        assertThat(status(stream)).isEqualTo(200);
+        Socket idle = send("GET /?view=overview HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        assertThat(status(idle)).isEqualTo(200);
         assertThat(threadsSince(before)).contains(ServerThreads.NAME, "HTTP-Dispatcher");
 
         server.close();
 
-        assertThat(new String(stream.getInputStream().readAllBytes(), UTF_8)).doesNotContain("error");
+        assertThat(new String(idle.getInputStream().readAllBytes(), UTF_8)).doesNotContain("error");
         eventually(() -> assertThat(threadsSince(before)).isEmpty());
     }
 
@@ -190,12 +156,6 @@ class LockPageServerTest {
             return Integer.parseInt(line.split(" ", -1)[1]);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-    }
-
-    private void closeSockets() throws IOException {
-        for (Socket socket : sockets) {
-            socket.close();
         }
     }
 }

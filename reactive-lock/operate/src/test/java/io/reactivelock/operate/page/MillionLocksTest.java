@@ -15,7 +15,6 @@ import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testservers.RedisServer;
 import java.time.Duration;
 import java.util.LongSummaryStatistics;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 import reactor.core.publisher.Flux;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Asserts sizes and counts with 50,000 locks, or a million with {@code -Dreactivelock.long=true}. It only prints the
@@ -146,12 +144,12 @@ class MillionLocksTest {
     }
 
     private Flux<JsonNode> updates() {
-        PageRequest request = new PageRequest("GET", null, Map.of("Accept", "text/event-stream")::get, "");
+        PageRequest request = new PageRequest("GET", "view=overview", name -> null, "");
         return page.respond(request, PageViewer.readOnly())
-                .flatMapMany(PageReply::stream)
+                .delaySubscription(Duration.ofMillis(200))
                 .repeat()
-                .doOnNext(event -> bytes.accept(event.length()))
-                .map(event -> JsonMapper.shared().readTree(event.substring("data:".length())))
+                .doOnNext(reply -> bytes.accept(reply.body().length()))
+                .map(PageScene::json)
                 .doOnNext(update -> assertThat(update.get("problems")).isEmpty());
     }
 

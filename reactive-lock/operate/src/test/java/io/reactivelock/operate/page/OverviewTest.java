@@ -1,9 +1,7 @@
 package io.reactivelock.operate.page;
 
-import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.ChangesJvm;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
@@ -12,7 +10,6 @@ import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockReporter;
 import io.reactivelock.shared.internal.Shares;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,11 +19,9 @@ import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.test.StepVerifier;
 import tools.jackson.databind.JsonNode;
 
 @DisplayName("The page's overview")
-@ChangesJvm("replaces Reactor's schedulers")
 class OverviewTest extends PageScene {
     private static final Mono<?> FAILURE = Mono.error(() -> new IllegalStateException("order:1 is out of reach"));
 
@@ -140,20 +135,6 @@ class OverviewTest extends PageScene {
     }
 
     @Test
-    @DisplayName("streams framed events, keeps none for a slow viewer, and ends the stream")
-    void buffersNoEventsForASlowViewer() {
-        List<String> events = new ArrayList<>();
-        StepVerifier.withVirtualTime(this::updates, () -> time, 1)
-                .consumeNextWith(events::add)
-                .thenAwait(LockPage.STREAM_TIME)
-                .thenRequest(10)
-                .consumeNextWith(events::add)
-                .expectComplete()
-                .verify(PATIENCE);
-        assertThat(events).allMatch(event -> event.matches("data:\\{.*}\n\n"));
-    }
-
-    @Test
     @DisplayName("reports a failing or silent store as a problem, never as an empty store, and recovers")
     void neverShowsAFailingStoreAsEmpty() {
         hold("order:1");
@@ -243,7 +224,8 @@ class OverviewTest extends PageScene {
         client.close().subscribe();
     }
 
-    private Flux<String> updates() {
-        return get(READER, "updates=1", Map.of("Accept", "text/event-stream")).flatMapMany(PageReply::stream);
+    private Flux<PageReply> updates() {
+        return Flux.interval(Duration.ZERO, Duration.ofSeconds(1), time)
+                .concatMap(tick -> get(READER, "view=overview", JSON));
     }
 }

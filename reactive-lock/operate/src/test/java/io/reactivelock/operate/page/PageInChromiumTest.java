@@ -317,22 +317,17 @@ class PageInChromiumTest {
     }
 
     @Test
-    @DisplayName("polls without a stream, offers look-up without a list, and says when the server is gone")
-    void fallsBackToPollingAndLookUp() throws IOException {
+    @DisplayName("offers look-up without a list, and says when the server is gone")
+    void fallsBackToLookUp() throws IOException {
         billing.hold("order:1");
         ObservedStore store = new ObservedStore(backend(RedisServer.shared().uri()));
         store.canList = false;
         LockPageServer server = serve(LockOperations.create(store));
-        browser.devTools("Network.enable", Map.of());
-        browser.devTools("Network.setBlockedURLs", Map.of("urls", List.of("*updates=1")));
-        cleanUp.push(() -> browser.devTools("Network.setBlockedURLs", Map.of("urls", List.of())));
         browser.open(server.uri());
-        browser.awaitText("#live", "Polling");
+        browser.awaitText("#live", "Live");
         browser.awaitText("#empty", "cannot list");
         browser.press("/order:1");
         browser.awaitText("#rows", "order:1", "billing");
-        browser.devTools("Network.setBlockedURLs", Map.of("urls", List.of()));
-        browser.awaitText("#live", "Live");
 
         server.close();
         browser.awaitText("#problems", "The page is not live.");

@@ -12,20 +12,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.Show;
-import org.springframework.context.ApplicationContext;
-import org.springframework.context.ApplicationListener;
-import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.http.MediaType;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
 
 /**
  * The web page of the {@code locks} endpoint, for any web stack. An actuator operation can neither read nor set
  * headers, and the page needs both. A handler mapping therefore takes the page's requests on the endpoint's path, and
  * leaves all others to the JSON operations. Security rules for that path cover both.
  */
-final class LocksPage implements ApplicationListener<ContextClosedEvent> {
+final class LocksPage {
     /** Just ahead of the actuator's own mapping. */
     static final int MAPPING_ORDER = -101;
 
@@ -37,21 +32,13 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
     private final LocksEndpoint endpoint;
     private final LocksEndpointProperties properties;
     private final boolean mayRevoke;
-    private final ApplicationContext application;
-    private final Sinks.Empty<Void> closing = Sinks.empty();
 
     /** @param page null if the backend cannot list its locks */
-    LocksPage(
-            @Nullable LockPage page,
-            LocksEndpoint endpoint,
-            LocksEndpointProperties properties,
-            boolean mayRevoke,
-            ApplicationContext application) {
+    LocksPage(@Nullable LockPage page, LocksEndpoint endpoint, LocksEndpointProperties properties, boolean mayRevoke) {
         this.page = page;
         this.endpoint = endpoint;
         this.properties = properties;
         this.mayRevoke = mayRevoke;
-        this.application = application;
     }
 
     /** The header that Spring Security expects on a POST. */
@@ -63,7 +50,7 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
             return false;
         }
         return switch (method) {
-            case "GET" -> hasView(rawQuery) || isBrowser(accept) || asksForUpdates(accept);
+            case "GET" -> hasView(rawQuery) || isBrowser(accept);
             case "POST" -> mayRevoke;
             default -> false;
         };
@@ -78,10 +65,6 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
         List<String> types = types(accept);
         return types.get(0).equals(MediaType.TEXT_HTML_VALUE)
                 && (types.size() == 1 || types.contains(MediaType.APPLICATION_XHTML_XML_VALUE));
-    }
-
-    static boolean asksForUpdates(String accept) {
-        return types(accept).equals(List.of(MediaType.TEXT_EVENT_STREAM_VALUE));
     }
 
     /** Returns at least one entry. A malformed header is left to the actuator's mapping. */
@@ -117,17 +100,5 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
         String name = principal == null ? "" : Objects.toString(principal.getName(), "");
         name = name.replaceAll("\\p{Cc}", " ").strip();
         return name.isEmpty() ? "an anonymous user" : name.substring(0, Math.min(name.length(), MAX_OPERATOR));
-    }
-
-    /** Returns live updates that complete at shutdown, because a graceful shutdown waits for open requests. */
-    Flux<String> updates(PageReply reply) {
-        return reply.stream().takeUntilOther(closing.asMono());
-    }
-
-    @Override
-    public void onApplicationEvent(ContextClosedEvent event) {
-        if (event.getApplicationContext().equals(application)) { // a child context's event also arrives here
-            closing.tryEmitEmpty();
-        }
     }
 }

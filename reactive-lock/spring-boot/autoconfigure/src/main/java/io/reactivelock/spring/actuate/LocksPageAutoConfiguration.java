@@ -18,7 +18,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.env.Environment;
@@ -58,14 +57,13 @@ final class LocksPageAutoConfiguration {
             LocksEndpoint endpoint,
             LocksEndpointProperties properties,
             EndpointAccessResolver access,
-            ApplicationContext context) {
+            Environment environment) {
         LockOperations store = operations.getIfUnique();
-        LockPage page = store == null
-                ? null
-                : LockPage.create(store, "the lock store of " + applicationName(context.getEnvironment()));
+        LockPage page =
+                store == null ? null : LockPage.create(store, "the lock store of " + applicationName(environment));
         boolean mayRevoke =
                 properties.allowRevoke() && access.accessFor(LocksEndpoint.ID, Access.READ_ONLY) == Access.UNRESTRICTED;
-        return new LocksPage(page, endpoint, properties, mayRevoke, context);
+        return new LocksPage(page, endpoint, properties, mayRevoke);
     }
 
     private static String applicationName(Environment environment) {

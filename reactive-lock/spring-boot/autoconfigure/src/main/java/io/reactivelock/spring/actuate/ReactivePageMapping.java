@@ -29,7 +29,7 @@ import org.springframework.web.server.WebHandler;
 import reactor.core.publisher.Mono;
 
 /**
- * The web page on WebFlux, with live updates as server-sent events.
+ * The web page on WebFlux.
  *
  * @param path null if a filter hides the endpoint
  */
@@ -81,13 +81,10 @@ record ReactivePageMapping(LocksPage page, @Nullable String path) implements Han
                         body));
     }
 
-    private Mono<Void> write(PageReply reply, ServerHttpResponse response) {
+    private static Mono<Void> write(PageReply reply, ServerHttpResponse response) {
         response.setRawStatusCode(reply.status());
         reply.headers().forEach(response.getHeaders()::set);
-        if (!reply.isStream()) {
-            return response.writeWith(buffer(reply.body(), response));
-        }
-        return response.writeAndFlushWith(page.updates(reply).map(text -> buffer(text, response)));
+        return response.writeWith(buffer(reply.body(), response));
     }
 
     private static Mono<DataBuffer> buffer(String text, ServerHttpResponse response) {

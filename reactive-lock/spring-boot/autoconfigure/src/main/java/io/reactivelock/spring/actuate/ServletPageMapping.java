@@ -23,7 +23,7 @@ import org.springframework.web.servlet.function.ServerResponse;
 import org.springframework.web.servlet.handler.AbstractHandlerMapping;
 import reactor.core.publisher.Mono;
 
-/** The web page on Spring MVC. A write to a slow browser would block a thread, so the page polls for its updates. */
+/** The web page on Spring MVC. */
 final class ServletPageMapping extends AbstractHandlerMapping {
     /** Each request to the store has a timeout of its own. */
     private static final Duration NO_TIMEOUT = Duration.ZERO;
@@ -58,9 +58,6 @@ final class ServletPageMapping extends AbstractHandlerMapping {
     }
 
     private ServerResponse handle(HttpServletRequest request) throws IOException {
-        if (LocksPage.asksForUpdates(accept(request))) {
-            return ServerResponse.noContent().build(); // tells the browser not to connect again
-        }
         byte[] body = request.getInputStream().readNBytes(PageRequest.MAX_BODY_BYTES + 1);
         if (body.length > PageRequest.MAX_BODY_BYTES) {
             return ServerResponse.status(HttpServletResponse.SC_REQUEST_ENTITY_TOO_LARGE)

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.actuate;
 
 import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -26,7 +27,6 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
-import org.springframework.http.MediaType;
 import org.springframework.test.web.reactive.server.WebTestClient;
 import reactor.core.publisher.Mono;
 import tools.jackson.databind.JsonNode;
@@ -187,16 +187,12 @@ class ActuatorTest {
     @Test
     @DisplayName("sends the web page its updates")
     void sendsUpdates() {
-        Lease lease = acquire("streamed:1");
-        assertThat(web.get()
-                        .uri(uri("/locks"))
-                        .accept(MediaType.TEXT_EVENT_STREAM)
-                        .exchange()
-                        .returnResult(String.class)
-                        .getResponseBody()
-                        .any(update -> update.contains("streamed:1"))
-                        .block(PATIENCE))
-                .isTrue();
+        Lease lease = acquire("polled:1");
+        eventually(() -> web.get()
+                .uri(uri("/locks?view=overview"))
+                .exchange()
+                .expectBody(String.class)
+                .value(update -> assertThat(update).contains("polled:1")));
         assertThat(lease.release().block(PATIENCE)).isTrue();
     }
 

@@ -287,7 +287,7 @@ class LocksPageTest {
     static class Mvc {}
 
     @Test
-    @DisplayName("works on Spring MVC by polling, with its CSRF protection")
+    @DisplayName("works on Spring MVC, with its CSRF protection")
     void worksOnSpringMvcWithCsrfProtection() {
         new WebApplicationContextRunner()
                 .withConfiguration(ACTUATOR)
@@ -301,8 +301,6 @@ class LocksPageTest {
                             context,
                             builder -> builder.addFilters(new CsrfFilter(new HttpSessionCsrfTokenRepository()))
                                     .build());
-                    assertThat(mvc.get().uri(PATH).accept(MediaType.TEXT_EVENT_STREAM))
-                            .hasStatus(204);
                     assertThat(mvc.get().uri(PATH + "?view=lock&name=item:1"))
                             .hasStatusOk()
                             .bodyText()

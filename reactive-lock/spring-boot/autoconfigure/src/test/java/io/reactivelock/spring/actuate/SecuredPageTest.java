@@ -1,6 +1,7 @@
 package io.reactivelock.spring.actuate;
 
 import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.eventually;
 import static io.reactivelock.spring.actuate.LocksPageTest.ALLOWED;
 import static io.reactivelock.spring.actuate.LocksPageTest.UNRESTRICTED;
 import static io.reactivelock.spring.actuate.LocksPageTest.setting;
@@ -13,8 +14,6 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.PostgresServer;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,7 +32,6 @@ import org.springframework.security.core.userdetails.User;
 import org.springframework.security.web.server.SecurityWebFilterChain;
 import org.springframework.test.web.reactive.server.EntityExchangeResult;
 import org.springframework.test.web.reactive.server.WebTestClient;
-import reactor.core.publisher.Flux;
 
 @DisplayName("The web page on a management port, with Spring Security and PostgreSQL")
 @Tag("nightly")
@@ -68,7 +66,6 @@ class SecuredPageTest {
                         "server.port=0",
                         "management.server.port=0",
                         "spring.main.banner-mode=off",
-                        "spring.lifecycle.timeout-per-shutdown-phase=10m",
                         "spring.r2dbc.url=" + PostgresServer.shared().r2dbcUrl(),
                         "management.endpoints.web.exposure.include=locks",
                         "management.endpoints.web.base-path=/manage",
@@ -93,8 +90,8 @@ class SecuredPageTest {
     }
 
     @Test
-    @DisplayName("revokes behind the fence for an authorized user, and ends its updates with the application")
-    void revokesForAnAuthorizedUserAndEndsUpdatesOnShutdown() throws Exception {
+    @DisplayName("revokes behind the fence for an authorized user")
+    void revokesForAnAuthorizedUser() {
         ConfigurableApplicationContext context = start();
         try {
             WebTestClient ann = web(context, "local.management.port", "ann");
@@ -128,13 +125,9 @@ class SecuredPageTest {
             assertThatThrownBy(() -> guard.advance(name, lease.token()).block(PATIENCE))
                     .isInstanceOf(StaleTokenException.class);
 
-            Flux<String> updates = get(ann, "", MediaType.TEXT_EVENT_STREAM)
-                    .returnResult(String.class)
-                    .getResponseBody()
-                    .cache();
-            updates.filter(update -> update.contains("the fence is at")).next().block(PATIENCE);
-            CompletableFuture.runAsync(context::close).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-            updates.blockLast(PATIENCE);
+            eventually(() -> get(ann, "?view=overview", MediaType.APPLICATION_JSON)
+                    .expectBody(String.class)
+                    .value(update -> assertThat(update).contains("the fence is at")));
         } finally {
             context.close();
         }
