@@ -17,8 +17,11 @@ import java.util.HexFormat;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
 /**
@@ -26,13 +29,12 @@ import reactor.core.publisher.Mono;
  * client that reaches its port can read the lock names. Keep it on the loopback address, and reach it through a tunnel.
  *
  * <p>The server answers only to IP addresses, to {@code localhost}, to the host name of its address, and to the names
- * that you add. Another site therefore cannot read it by pointing its own name at this machine. It has at most 48
- * workers. It drops a request after 40 s. Thread-safe.
+ * that you add. Another site therefore cannot read it by pointing its own name at this machine. Each request has a
+ * virtual thread, and is dropped after 40 s. Thread-safe.
  */
 public final class LockPageServer implements AutoCloseable {
     static final String KEY_HEADER = "X-Lock-Page-Key";
 
-    private static final int THREADS = 48;
     private static final Duration REQUEST_TIME = Duration.ofSeconds(40);
     private static final int NO_BODY = -1;
     private static final int KEY_BYTES = 16;
@@ -44,7 +46,7 @@ public final class LockPageServer implements AutoCloseable {
     private final PageViewer reader;
     private final String key;
     private final Pattern ownHosts;
-    private final ServerThreads workers;
+    private final ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
     private final HttpServer server;
     private final URI uri;
 
@@ -79,11 +81,10 @@ public final class LockPageServer implements AutoCloseable {
         ownHosts = Pattern.compile(
                 "(localhost|\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]|" + names + ")(:\\d{1,5})?",
                 Pattern.CASE_INSENSITIVE);
-        workers = new ServerThreads(THREADS, requestTime);
         server = HttpServer.create(address, 0);
         uri = URI.create("http://" + host(address.getAddress()) + ":"
                 + server.getAddress().getPort() + "/" + (operator == null ? "" : "#key=" + key));
-        server.setExecutor(workers);
+        server.setExecutor(exchange -> workers.execute(() -> runWithin(requestTime, exchange)));
         server.createContext("/", this::handle);
         server.start();
     }
@@ -130,7 +131,18 @@ public final class LockPageServer implements AutoCloseable {
     @Override
     public void close() {
         server.stop(0);
-        workers.close();
+        workers.shutdownNow();
+    }
+
+    /** The JDK's server reads and writes without a timeout. An interrupt closes the connection of a stalled client. */
+    private static void runWithin(Duration limit, Runnable exchange) {
+        Thread worker = Thread.currentThread();
+        Disposable deadline = Mono.delay(limit).subscribe(_ -> worker.interrupt());
+        try {
+            exchange.run();
+        } finally {
+            deadline.dispose();
+        }
     }
 
     private void handle(HttpExchange http) throws IOException {

@@ -113,7 +113,7 @@ class LockPageServerTest {
         server = LockPageServer.start(page, LOOPBACK, List.of());
         Socket idle = send("GET /?view=overview HTTP/1.1\r\nHost: localhost\r\n\r\n");
         assertThat(status(idle)).isEqualTo(200);
-        assertThat(threadsSince(before)).contains(ServerThreads.NAME, "HTTP-Dispatcher");
+        assertThat(threadsSince(before)).contains("HTTP-Dispatcher");
 
         server.close();
 
@@ -121,12 +121,12 @@ class LockPageServerTest {
         eventually(() -> assertThat(threadsSince(before)).isEmpty());
     }
 
-    /** Returns the new workers, and the dispatcher and timers of the JDK's server. */
+    /** Returns the new dispatcher and timers of the JDK's server. */
     private static Stream<String> threadsSince(Set<Thread> before) {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> !before.contains(thread))
                 .map(Thread::getName)
-                .filter(name -> name.matches(ServerThreads.NAME + "|HTTP-Dispatcher|server-timer.?|.*-timeout-task"));
+                .filter(name -> name.matches("HTTP-Dispatcher|server-timer.?|.*-timeout-task"));
     }
 
     private static String key(LockPageServer server) {
