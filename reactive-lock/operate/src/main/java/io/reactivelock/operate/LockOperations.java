@@ -12,6 +12,7 @@ import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -35,7 +36,8 @@ public final class LockOperations {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     private final LockBackend backend;
-    private final StoreRequests store;
+    private final LockDirectory directory;
+    private final ReplyTimer timer;
     private final NoteBoard notes;
     private final @Nullable FencingGuard guard;
 
@@ -45,8 +47,9 @@ public final class LockOperations {
     private LockOperations(LockBackend backend, LockBackend owner, ReplyTimer timer, @Nullable FencingGuard guard) {
         this.backend = backend;
         this.owner = owner;
+        this.timer = timer;
         this.guard = guard;
-        store = new StoreRequests(backend.directory().orElseThrow(), guard, timer);
+        directory = backend.directory().orElseThrow();
         notes = new NoteBoard(owner, timer);
     }
 
@@ -72,7 +75,7 @@ public final class LockOperations {
      * @return the new view
      */
     public LockOperations guard(FencingGuard guard) {
-        return new LockOperations(backend, owner, store.timer(), Objects.requireNonNull(guard, "guard"));
+        return new LockOperations(backend, owner, timer, Objects.requireNonNull(guard, "guard"));
     }
 
     /**
@@ -82,14 +85,13 @@ public final class LockOperations {
      * @return the new view
      */
     public LockOperations scheduler(Scheduler scheduler) {
-        ReplyTimer timer = new ReplyTimer(
-                Objects.requireNonNull(scheduler, "scheduler"), store.timer().timeout());
-        return new LockOperations(backend, owner, timer, guard);
+        Objects.requireNonNull(scheduler, "scheduler");
+        return new LockOperations(backend, owner, new ReplyTimer(scheduler, timer.timeout()), guard);
     }
 
     /** {@return the scheduler for timeouts and waits} */
     public Scheduler scheduler() {
-        return store.timer().scheduler();
+        return timer.scheduler();
     }
 
     /**
@@ -110,7 +112,7 @@ public final class LockOperations {
     public Optional<LockOperations> permits() {
         return backend.permits()
                 .filter(permits -> permits.directory().isPresent())
-                .map(permits -> new LockOperations(permits, owner, store.timer(), guard));
+                .map(permits -> new LockOperations(permits, owner, timer, guard));
     }
 
     /** {@return whether this view has a guard} */
@@ -120,7 +122,7 @@ public final class LockOperations {
 
     /** {@return whether the store can list its locks; otherwise it can only look up names} */
     public boolean canList() {
-        return store.canList();
+        return directory.listing().isPresent();
     }
 
     /** {@return whether the store keeps descriptions of clients and recent events} */
@@ -135,7 +137,7 @@ public final class LockOperations {
      * @return the lock, or empty if it is neither held nor awaited
      */
     public Mono<ListedLock> inspect(String name) {
-        return store.inspect(LockRequest.of(name).name());
+        return timer.limited(name, directory.inspect(LockRequest.of(name).name()));
     }
 
     /**
@@ -146,7 +148,15 @@ public final class LockOperations {
      * @return the step; never empty. Fails permanently if the store {@link #canList() cannot list}
      */
     public Mono<ListedPage> listStep(String prefix, @Nullable String cursor) {
-        return store.list(prefix.isEmpty() ? prefix : LockRequest.of(prefix).name(), cursor);
+        String start = prefix.isEmpty() ? prefix : LockRequest.of(prefix).name();
+        return directory
+                .listing()
+                .map(listing -> timer.limited("", listing.list(start, cursor)))
+                .orElseGet(() -> Mono.error(() -> new LockBackendException(
+                        "",
+                        LockBackendException.Kind.PERMANENT,
+                        "this store cannot list its locks; look a lock up by its full name",
+                        null)));
     }
 
     /**
@@ -169,7 +179,7 @@ public final class LockOperations {
      * @return the highest accepted token, or empty if the resource has no fence or this view has no guard
      */
     public Mono<FencingToken> fence(String resource) {
-        return store.fence(resource);
+        return guard == null ? Mono.empty() : timer.limited(guard, resource, guard.highestToken(resource));
     }
 
     /**
@@ -228,6 +238,22 @@ public final class LockOperations {
      * @return the steps as they happen; the last one is {@link RevokeStep.Kind#CHECKED}
      */
     public Flux<RevokeStep> revoke(Revocation revocation) {
-        return new Revoker(store, notes, Objects.requireNonNull(revocation, "revocation")).run();
+        return new Revoker(this, notes, Objects.requireNonNull(revocation, "revocation")).run();
+    }
+
+    /** Returns whether the resource has a fence, which then rejects the token. */
+    Mono<Boolean> fenceOff(String resource, long token) {
+        return guard == null
+                ? Mono.just(false)
+                : timer.limited(guard, resource, guard.fenceOff(resource, token))
+                        .single();
+    }
+
+    Mono<Boolean> takeOver(String name, ListedHold hold) {
+        return timer.limited(name, directory.revoke(name, hold)).single();
+    }
+
+    Mono<Void> release(String name, ListedHold hold) {
+        return timer.limited(name, directory.release(name, hold));
     }
 }

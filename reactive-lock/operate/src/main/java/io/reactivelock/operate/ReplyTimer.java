@@ -1,6 +1,8 @@
 package io.reactivelock.operate;
 
 import io.reactivelock.LockBackendException;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
@@ -16,5 +18,16 @@ record ReplyTimer(Scheduler scheduler, Duration timeout) {
                 "the store did not reply within " + Texts.duration(timeout) + "; check the server and the network",
                 null));
         return request.timeout(timeout, silence, scheduler).onErrorStop(); // G11
+    }
+
+    /** Limits a request to the guard's storage, which can also wait for the guard's lock timeout. */
+    <T> Mono<T> limited(FencingGuard guard, String resource, Mono<T> request) {
+        Duration limit = timeout.plus(guard.options().lockTimeout());
+        Mono<T> silence = Mono.error(() -> new FencingGuardException(
+                FencingGuardException.Kind.UNKNOWN,
+                "resource '" + resource + "': the guard's storage did not reply within " + Texts.duration(limit)
+                        + "; check that server and the network",
+                null));
+        return request.timeout(limit, silence, scheduler).onErrorStop(); // G11
     }
 }

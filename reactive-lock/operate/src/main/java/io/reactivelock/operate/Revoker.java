@@ -31,12 +31,12 @@ final class Revoker {
     /** The operator's clock may run faster than the holder's, by as much as the default drift margin. (B16) */
     private static final int DRIFT_DIVISOR = 50;
 
-    private final StoreRequests store;
+    private final LockOperations store;
     private final NoteBoard notes;
     private final Revocation revocation;
     private final String name;
 
-    Revoker(StoreRequests store, NoteBoard notes, Revocation revocation) {
+    Revoker(LockOperations store, NoteBoard notes, Revocation revocation) {
         this.store = store;
         this.notes = notes;
         this.revocation = revocation;
@@ -63,7 +63,7 @@ final class Revoker {
                 revocation.reason());
         Flux<RevokeStep> fences =
                 Flux.fromIterable(revocation.resources()).concatMap(resource -> fenceOff(resource, isShared), 0);
-        return fences.concatWith(repeated(store.revoke(name, hold))
+        return fences.concatWith(repeated(store.takeOver(name, hold))
                 .flatMapMany(taken -> taken ? free(hold) : report().thenReturn(ended())));
     }
 
@@ -72,7 +72,7 @@ final class Revoker {
         if (isShared) {
             return Mono.just(unfenced("A fence of " + quoted + " would also reject the other holders"));
         }
-        String missing = store.guard() == null ? "No guard protects " + quoted : quoted + " has no fence";
+        String missing = store.hasGuard() ? quoted + " has no fence" : "No guard protects " + quoted;
         return repeated(store.fenceOff(resource, revocation.token()))
                 .map(fenced -> fenced
                         ? new RevokeStep(
@@ -110,7 +110,7 @@ final class Revoker {
             Duration wait = remaining.plus(remaining.dividedBy(DRIFT_DIVISOR)).plusMillis(5);
             String message = "Waiting " + wait.plusMillis(999).toSeconds() + " s, until the lease would have ended.";
             return Mono.just(new RevokeStep(Kind.WAITING, message))
-                    .concatWith(Mono.delay(wait, store.timer().scheduler()).then(Mono.empty()));
+                    .concatWith(Mono.delay(wait, store.scheduler()).then(Mono.empty()));
         });
     }
 
