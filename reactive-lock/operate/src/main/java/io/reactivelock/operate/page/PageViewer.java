@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 @CheckReturnValue
 public final class PageViewer {
     private static final String MASK = "******";
-    private static final int MAX_OPERATOR = 200;
     private static final Pattern HEADER_NAME = Pattern.compile("[A-Za-z0-9_-]{1,100}");
     private static final Predicate<String> EVERY_NAME = name -> true;
     private static final PageViewer READ_ONLY = new PageViewer(null, null, "", "", "");
@@ -42,17 +41,12 @@ public final class PageViewer {
     /**
      * Returns this viewer with permission to revoke locks.
      *
-     * @param operator the name for the log and other operators: 1 to 200 characters, without control characters
+     * @param operator the name for the log and other operators. A revocation is refused unless it has 1 to 200
+     *     characters, without control characters
      * @return the new viewer
      */
     public PageViewer revokingAs(String operator) {
-        if (operator.isBlank()
-                || operator.length() > MAX_OPERATOR
-                || operator.chars().anyMatch(Character::isISOControl)) {
-            throw new IllegalArgumentException("the operator must have 1 to " + MAX_OPERATOR
-                    + " characters, not be blank and have no control characters");
-        }
-        return new PageViewer(operator, hidden, csrfHeader, csrfToken, hint);
+        return new PageViewer(Objects.requireNonNull(operator, "operator"), hidden, csrfHeader, csrfToken, hint);
     }
 
     /**

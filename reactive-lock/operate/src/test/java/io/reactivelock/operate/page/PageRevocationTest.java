@@ -211,7 +211,7 @@ class PageRevocationTest extends PageScene {
         assertRefused(post(OPERATOR, body.replace("reason", "other"), JSON), 400);
         assertRefused(post(OPERATOR, body.replace(Long.toString(grant.value()), "1e3"), JSON), 400);
         assertRefused(post(OPERATOR, body.replace("{", "{\"name\":\"job\","), JSON), 400);
-        assertThatIllegalArgumentException().isThrownBy(() -> READER.revokingAs("a\nb"));
+        assertRefused(post(READER.revokingAs("a\nb"), body, JSON), 400);
         assertThatIllegalArgumentException().isThrownBy(() -> READER.csrf("a: b", "c"));
     }
 
