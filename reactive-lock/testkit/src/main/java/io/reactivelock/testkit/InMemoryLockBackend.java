@@ -5,11 +5,9 @@ import io.reactivelock.memory.MemoryLockBackend;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.LockBackend;
-import io.reactivelock.spi.Renewal;
-import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
+import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -19,15 +17,13 @@ import reactor.core.scheduler.Schedulers;
 
 /**
  * An in-memory lock server for tests of code that uses locks. To {@link MemoryLockBackend}, it adds a clock that the
- * test controls, the counts of its calls, and views for several clients. Thread-safe.
+ * test controls, and views for several clients. Thread-safe.
  *
  * <pre>{@code
  * LockClient locks = LockClient.create(InMemoryLockBackend.create());
  * }</pre>
  */
 public final class InMemoryLockBackend extends MemoryLockBackend {
-    private final CallCounter calls = new CallCounter();
-
     private InMemoryLockBackend(Scheduler clock, @Nullable InMemoryLockBackend permits) {
         super(clock, permits);
     }
@@ -63,51 +59,38 @@ public final class InMemoryLockBackend extends MemoryLockBackend {
      * {@code this} directly are not grouped.
      */
     public LockBackend anotherClient() {
-        return new InMemoryClient(this);
+        return new Client();
     }
 
-    @Override
-    public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return counted(LockOperation.TRY_ACQUIRE, super.tryAcquire(command));
-    }
+    /** One client's view of this server, which can tell this client's waiters from other waiters. */
+    private final class Client extends OpenBackend implements WaitQueue {
+        Client() {
+            super(InMemoryLockBackend.this);
+        }
 
-    @Override
-    protected Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval, @Nullable Object client) {
-        return counted(LockOperation.ENQUEUE, super.enqueue(command, checkInterval, client));
-    }
+        @Override
+        public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
+            return InMemoryLockBackend.this.enqueue(command, checkInterval, this);
+        }
 
-    @Override
-    public Mono<Void> leave(String name, Holder holder) {
-        return counted(LockOperation.LEAVE, super.leave(name, holder));
-    }
+        @Override
+        public Mono<Void> leave(String name, Holder holder) {
+            return InMemoryLockBackend.this.leave(name, holder);
+        }
 
-    @Override
-    public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return super.renew(renewals).doOnSubscribe(_ -> calls.add(LockOperation.RENEW));
-    }
+        @Override
+        public Flux<WaitSignal> signals() {
+            return InMemoryLockBackend.this.signals();
+        }
 
-    @Override
-    public Mono<Boolean> release(String name, Holder holder) {
-        return counted(LockOperation.RELEASE, super.release(name, holder));
-    }
+        @Override
+        public Optional<WaitQueue> waitQueue() {
+            return Optional.of(this);
+        }
 
-    private <T> Mono<T> counted(LockOperation operation, Mono<T> call) {
-        return call.doOnTerminate(() -> calls.add(operation));
-    }
-
-    /** Returns how many calls of the operation the server has executed. */
-    public long calls(LockOperation operation) {
-        return calls.total(operation);
-    }
-
-    /**
-     * Waits until the server has executed a number of calls.
-     *
-     * @param operation the operation to count
-     * @param total the number of {@link #calls} to wait for
-     * @return completes when the number is reached; cancelling ends the wait
-     */
-    public Mono<Void> whenCalled(LockOperation operation, long total) {
-        return calls.reaches(operation, total);
+        @Override
+        public Optional<LockBackend> permits() {
+            return super.permits().map(InMemoryLockBackend.class::cast).map(InMemoryLockBackend::anotherClient);
+        }
     }
 }

@@ -44,11 +44,11 @@ class CancelRaceTest {
             IntStream.range(0, 8).mapToObj(i -> "lock-" + i).toList();
 
     private final InMemoryLockBackend server = InMemoryLockBackend.create();
+    private final FaultyLockBackend network = asynchronous(server);
     private DefaultLockClient client;
 
     @BeforeEach
     void open() {
-        LockBackend network = asynchronous(server);
         client = new DefaultLockClient(
                 network, LockClientOptions.defaults().backOff(Duration.ofMillis(1), Duration.ofMillis(20)));
     }
@@ -58,7 +58,7 @@ class CancelRaceTest {
         client.close().block(PATIENCE);
     }
 
-    private static LockBackend asynchronous(LockBackend server) {
+    private static FaultyLockBackend asynchronous(LockBackend server) {
         FaultyLockBackend network = FaultyLockBackend.around(server, Schedulers.parallel());
         Stream.of(LockOperation.values())
                 .forEach(operation -> network.always(operation, LockFault.delayReply(Duration.ofNanos(1))));
@@ -149,13 +149,13 @@ class CancelRaceTest {
     void concurrentReleasesSendOneRequest() {
         for (int i = 0; i < RACES / 20; i++) {
             Lease lease = Objects.requireNonNull(acquire(i).block());
-            long before = server.calls(LockOperation.RELEASE);
+            long before = network.calls(LockOperation.RELEASE);
             List<Boolean> results = Flux.range(0, 4)
                     .flatMap(thread -> lease.release().subscribeOn(Schedulers.parallel()))
                     .collectList()
                     .block();
             assertThat(results).containsOnly(true).hasSize(4);
-            assertThat(server.calls(LockOperation.RELEASE)).isEqualTo(before + 1);
+            assertThat(network.calls(LockOperation.RELEASE)).isEqualTo(before + 1);
         }
         expectNothingLeft();
     }

@@ -32,7 +32,8 @@ class FaultyLockBackendTest {
 
     private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();
     private final InMemoryLockBackend server = InMemoryLockBackend.create(scheduler);
-    private final FaultyLockBackend network = FaultyLockBackend.around(server, scheduler);
+    private final FaultyLockBackend arrived = FaultyLockBackend.around(server, scheduler);
+    private final FaultyLockBackend network = FaultyLockBackend.around(arrived, scheduler);
     private final WaitQueue queue = network.waitQueue().orElseThrow();
     private final Holder holder = new Holder(1, 2);
     private final AcquireCommand command = new AcquireCommand(NAME, holder, SECOND.multipliedBy(10), 0, 1);
@@ -50,8 +51,8 @@ class FaultyLockBackendTest {
         StepVerifier.create(network.release(NAME, holder)).expectNext(true).verifyComplete();
         StepVerifier.create(queue.leave(NAME, holder)).verifyComplete();
         assertThat(network.calls(TRY_ACQUIRE)).isEqualTo(3);
-        assertThat(server.calls(TRY_ACQUIRE)).isEqualTo(2);
-        assertThat(List.of(RENEW, RELEASE, LEAVE)).allMatch(operation -> server.calls(operation) == 1);
+        assertThat(arrived.calls(TRY_ACQUIRE)).isEqualTo(2);
+        assertThat(List.of(RENEW, RELEASE, LEAVE)).allMatch(operation -> arrived.calls(operation) == 1);
     }
 
     @Test
@@ -82,7 +83,7 @@ class FaultyLockBackendTest {
         network.next(TRY_ACQUIRE, LockFault.refuse(kind));
         expectError(kind);
         assertThat(server.heldBy(NAME)).isEmpty();
-        assertThat(server.calls(TRY_ACQUIRE)).isZero();
+        assertThat(arrived.calls(TRY_ACQUIRE)).isZero();
     }
 
     @Test
@@ -119,7 +120,7 @@ class FaultyLockBackendTest {
         network.next(TRY_ACQUIRE, LockFault.duplicate());
         expectGrant();
         assertThat(network.calls(TRY_ACQUIRE)).isEqualTo(1);
-        assertThat(server.calls(TRY_ACQUIRE)).isEqualTo(2);
+        assertThat(arrived.calls(TRY_ACQUIRE)).isEqualTo(2);
     }
 
     @Test
@@ -127,9 +128,9 @@ class FaultyLockBackendTest {
         network.next(RELEASE, LockFault.repeatLater(SECOND));
         expectGrant();
         StepVerifier.create(network.release(NAME, holder)).expectNext(true).verifyComplete();
-        assertThat(server.calls(RELEASE)).isEqualTo(1);
+        assertThat(arrived.calls(RELEASE)).isEqualTo(1);
         scheduler.advanceTimeBy(SECOND);
-        assertThat(server.calls(RELEASE)).isEqualTo(2);
+        assertThat(arrived.calls(RELEASE)).isEqualTo(2);
     }
 
     @Test
@@ -159,7 +160,7 @@ class FaultyLockBackendTest {
                 .expectNoEvent(Duration.ZERO)
                 .then(this::expectGrant)
                 .verifyComplete();
-        StepVerifier.create(server.whenCalled(TRY_ACQUIRE, 2)).verifyComplete();
+        StepVerifier.create(arrived.whenCalled(TRY_ACQUIRE, 2)).verifyComplete();
     }
 
     private void callAWaiter() {

@@ -42,10 +42,11 @@ class ReentryTest {
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
 
     private final InMemoryLockBackend store = InMemoryLockBackend.create(time);
+    private final FaultyLockBackend network = FaultyLockBackend.around(store, time);
     private final LockClient locks = client();
 
     private LockClient client() {
-        return LockClient.create(store, LockClientOptions.defaults().scheduler(time));
+        return LockClient.create(network, LockClientOptions.defaults().scheduler(time));
     }
 
     private <T> CompletableFuture<@Nullable T> start(Mono<T> call) {
@@ -67,7 +68,7 @@ class ReentryTest {
     }
 
     private long requests() {
-        return Stream.of(LockOperation.values()).mapToLong(store::calls).sum();
+        return Stream.of(LockOperation.values()).mapToLong(network::calls).sum();
     }
 
     @Test

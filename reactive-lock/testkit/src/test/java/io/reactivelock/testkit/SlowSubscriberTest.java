@@ -12,6 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 class SlowSubscriberTest {
     /** Renewed often, but long enough to survive any pause of a busy machine. */
@@ -22,7 +23,8 @@ class SlowSubscriberTest {
     @DisplayName("G6, B8: a loss subscriber that blocks delays no renewal of another lease")
     void aBlockedLossSubscriberDelaysNoRenewal() throws InterruptedException {
         InMemoryLockBackend server = InMemoryLockBackend.create();
-        LockClient client = LockClient.create(server);
+        FaultyLockBackend network = FaultyLockBackend.around(server, Schedulers.parallel());
+        LockClient client = LockClient.create(network);
         CountDownLatch blocked = new CountDownLatch(4);
         CountDownLatch release = new CountDownLatch(1);
         for (int i = 0; i < 4; i++) {
@@ -39,7 +41,7 @@ class SlowSubscriberTest {
         Lease renewed = acquired(client, RENEWED);
         blocked.await();
 
-        server.whenCalled(LockOperation.RENEW, server.calls(LockOperation.RENEW) + 6)
+        network.whenCalled(LockOperation.RENEW, network.calls(LockOperation.RENEW) + 6)
                 .block(PATIENCE);
         assertThat(renewed.isValid()).isTrue();
 
@@ -51,7 +53,8 @@ class SlowSubscriberTest {
     @DisplayName("G6: user code that blocks as its acquire times out delays no renewal of another lease")
     void aBlockedTimeoutSubscriberDelaysNoRenewal() throws InterruptedException {
         InMemoryLockBackend server = InMemoryLockBackend.create();
-        LockClient client = LockClient.create(server);
+        FaultyLockBackend network = FaultyLockBackend.around(server, Schedulers.parallel());
+        LockClient client = LockClient.create(network);
         Lease renewed = acquired(client, RENEWED);
         CountDownLatch blocked = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
@@ -61,7 +64,7 @@ class SlowSubscriberTest {
         });
         blocked.await();
 
-        server.whenCalled(LockOperation.RENEW, server.calls(LockOperation.RENEW) + 6)
+        network.whenCalled(LockOperation.RENEW, network.calls(LockOperation.RENEW) + 6)
                 .block(PATIENCE);
         assertThat(renewed.isValid()).isTrue();
 

@@ -92,7 +92,7 @@ class ThreadsTest {
             }));
         }
         threads.shutdown();
-        waitUntil(() -> store.calls(LockOperation.TRY_ACQUIRE) == jobs);
+        waitUntil(() -> network.calls(LockOperation.TRY_ACQUIRE) == jobs);
         waitUntil(() -> {
             wire.advanceTimeBy(ofMillis(1));
             return threads.isTerminated();
@@ -108,13 +108,13 @@ class ThreadsTest {
         SimpleLock lock = provider.lock(job("report")).orElseThrow();
         for (LockOperation call : List.of(LockOperation.TRY_ACQUIRE, LockOperation.RELEASE)) {
             network.next(call, LockFault.delayReply(ofMillis(1)));
-            long before = store.calls(call);
+            long before = network.calls(call);
             FutureTask<Boolean> run = call == LockOperation.RELEASE
                     ? new FutureTask<>(lock::unlock, true)
                     : new FutureTask<>(() -> provider.lock(job("report")).isEmpty());
             Thread thread = new Thread(run);
             thread.start();
-            waitUntil(() -> store.calls(call) > before && thread.getState() == Thread.State.WAITING);
+            waitUntil(() -> network.calls(call) > before && thread.getState() == Thread.State.WAITING);
 
             long[] id = {thread.threadId()};
             assertThat(ManagementFactory.getThreadMXBean()

@@ -272,11 +272,11 @@ class LeaseLockTest {
             return Thread.interrupted();
         });
         awaitQueued(waiter);
-        long attempts = store.calls(LockOperation.TRY_ACQUIRE);
+        long attempts = network.calls(LockOperation.TRY_ACQUIRE);
         waiter.thread().interrupt();
         time.advanceTimeBy(ofMinutes(5));
         assertThat(waiter.task()).isNotDone();
-        assertThat(store.calls(LockOperation.TRY_ACQUIRE)).isEqualTo(attempts);
+        assertThat(network.calls(LockOperation.TRY_ACQUIRE)).isEqualTo(attempts);
 
         other.release().block(PATIENCE);
         time.advanceTime();

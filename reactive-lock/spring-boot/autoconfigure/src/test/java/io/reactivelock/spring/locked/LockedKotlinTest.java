@@ -1,6 +1,7 @@
 package io.reactivelock.spring.locked;
 
 import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.spring.locked.LockedContexts.withLocks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,8 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import io.reactivelock.testkit.LockOperation;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -32,8 +31,9 @@ class LockedKotlinTest {
     void runsASuspendingFunctionUnderItsLock() {
         run((shop, backend) -> {
             assertThat(shop.buy("a").block(PATIENCE)).isEqualTo("item:a");
+            long firstToken = backend.lastToken("item:a");
             assertThatThrownBy(() -> shop.fail("a").block(PATIENCE)).hasMessage("no a");
-            assertThat(backend.calls(LockOperation.RELEASE)).isEqualTo(2);
+            assertThat(backend.lastToken("item:a")).isGreaterThan(firstToken);
         });
     }
 
@@ -42,8 +42,9 @@ class LockedKotlinTest {
     void holdsTheLockWhileAFlowIsCollected() {
         run((shop, backend) -> {
             assertThat(shop.watchTwo("a").block(PATIENCE)).containsExactly("item:a", "item:a");
+            long firstToken = backend.lastToken("item:a");
             assertThat(shop.watchLater("a").block(PATIENCE)).containsExactly("item:a 1", "item:a 2");
-            assertThat(backend.calls(LockOperation.RELEASE)).isEqualTo(2);
+            assertThat(backend.lastToken("item:a")).isGreaterThan(firstToken);
         });
     }
 
@@ -74,7 +75,7 @@ class LockedKotlinTest {
             assertThat(backend.heldBy("item:a")).isPresent();
 
             work.dispose();
-            Objects.requireNonNull(backend.whenCalled(LockOperation.RELEASE, 1)).block(PATIENCE);
+            waitUntil(() -> backend.heldBy("item:a").isEmpty());
         });
     }
 }

@@ -1,12 +1,12 @@
 package io.reactivelock.spring.internal.aop;
 
 import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.spring.locked.LockedContexts.withLocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import io.reactivelock.testkit.LockOperation;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Maybe;
@@ -99,8 +99,8 @@ class LockedReactiveTypesTest {
             calls.put("Publisher", others::publisher);
             calls.put("Flow.Publisher", others::flow);
 
-            int released = 0;
             for (Map.Entry<String, Supplier<Object>> call : calls.entrySet()) {
+                long tokenBefore = backend.lastToken("others");
                 Object result = call.getValue().get();
                 assertThat(backend.heldBy("others")).as(call.getKey()).isEmpty();
 
@@ -110,12 +110,11 @@ class LockedReactiveTypesTest {
                         .collectList()
                         .block(PATIENCE);
 
-                released++;
-                backend.whenCalled(LockOperation.RELEASE, released).block(PATIENCE);
+                waitUntil(() -> backend.heldBy("others").isEmpty());
                 assertThat(values)
                         .as(call.getKey())
                         .isEqualTo(call.getKey().equals("Completable") ? List.of() : List.of(true));
-                assertThat(backend.heldBy("others")).as(call.getKey()).isEmpty();
+                assertThat(backend.lastToken("others")).as(call.getKey()).isGreaterThan(tokenBefore);
             }
         });
     }

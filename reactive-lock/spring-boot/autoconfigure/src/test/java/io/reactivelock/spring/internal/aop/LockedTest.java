@@ -18,7 +18,6 @@ import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.Locked.OnBusy;
 import io.reactivelock.spring.locked.LockedContexts.LockEvents;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import io.reactivelock.testkit.LockOperation;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.Method;
@@ -313,7 +312,6 @@ class LockedTest {
     @DisplayName("admits one caller at a time, and releases the lock on a cancel")
     void admitsOneCallerAtATime() {
         shops().run(context -> {
-            InMemoryLockBackend backend = context.getBean(InMemoryLockBackend.class);
             Store store = context.getBean(Store.class);
             Work work = context.getBean(Work.class);
             Sinks.One<String> slow = Sinks.one();
@@ -332,10 +330,8 @@ class LockedTest {
             assertThat(values).containsExactly("first");
             assertThat(isHeld(context, "item:a")).isTrue();
 
-            long released = backend.calls(LockOperation.RELEASE);
             open.get(1).dispose();
-            backend.whenCalled(LockOperation.RELEASE, released + 1).block(PATIENCE);
-            assertThat(isHeld(context, "item:a")).isFalse();
+            waitUntil(() -> !isHeld(context, "item:a"));
         });
     }
 
