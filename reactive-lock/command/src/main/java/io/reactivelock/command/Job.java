@@ -21,14 +21,11 @@ import io.reactivelock.spi.ListedLock;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import reactor.core.Disposable;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The steps of {@code rlock run}: acquire, advance the fence, run the program, release. A leader repeats them. */
 final class Job {
     private static final Duration RELEASE_TIME = Duration.ofSeconds(5);
-    private static final Duration HOLDER_CHECKS = Duration.ofSeconds(5);
     private static final Duration CAMPAIGN_PAUSE = Duration.ofSeconds(1);
 
     private final RunOptions options;
@@ -128,24 +125,12 @@ final class Job {
             return awaitGrant(request, tryOnce);
         }
         long start = System.nanoTime();
-        Mono<String> holders = holders();
-        String first = inbox.await(holders).orElse("");
-        Disposable changes = Flux.interval(HOLDER_CHECKS)
-                .onBackpressureDrop()
-                .concatMap(tick -> holders, 0)
-                .startWith(first)
-                .filter(line -> !line.isEmpty())
-                .distinctUntilChanged()
-                .subscribe(terminal::say);
-        try {
-            Optional<Lease> lease = awaitGrant(request, tryOnce);
-            String waited = TimeText.of(Duration.ofNanos(System.nanoTime() - start));
-            lease.ifPresent(got ->
-                    terminal.say("got " + lock + " with token " + got.token().value() + " after " + waited));
-            return lease;
-        } finally {
-            changes.dispose();
-        }
+        inbox.await(holders()).ifPresent(terminal::say);
+        Optional<Lease> lease = awaitGrant(request, tryOnce);
+        String waited = TimeText.of(Duration.ofNanos(System.nanoTime() - start));
+        lease.ifPresent(
+                got -> terminal.say("got " + lock + " with token " + got.token().value() + " after " + waited));
+        return lease;
     }
 
     /** Returns a line that names the holders, or empty if the lock is free. */
