@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Timed;
 
 /**
  * The locks of a store, or its permits. The two have separate names.
@@ -51,24 +52,18 @@ record LockSource(String kind, LockOperations operations) {
      */
     Flux<ListedPage> steps(String prefix, @Nullable String cursor, int rest) {
         return step(prefix, cursor)
-                .expand(last -> last.page().next() == null
+                .expand(last -> last.get().next() == null
                         ? Mono.empty()
-                        : delay(last.pause(rest)).then(step(prefix, last.page().next())))
-                .map(Step::page);
+                        : delay(pause(last.elapsed(), rest))
+                                .then(step(prefix, last.get().next())))
+                .map(Timed::get);
     }
 
-    private Mono<Step> step(String prefix, @Nullable String cursor) {
-        return Mono.defer(() -> {
-            long start = operations.scheduler().now(TimeUnit.NANOSECONDS);
-            return operations
-                    .listStep(prefix, cursor)
-                    .map(page -> new Step(page, operations.scheduler().now(TimeUnit.NANOSECONDS) - start));
-        });
+    private Mono<Timed<ListedPage>> step(String prefix, @Nullable String cursor) {
+        return Mono.defer(() -> operations.listStep(prefix, cursor)).timed(operations.scheduler());
     }
 
-    private record Step(ListedPage page, long nanos) {
-        Duration pause(int rest) {
-            return Duration.ofNanos(Math.max(1_000_000, Math.min(nanos * rest, LONGEST_PAUSE.toNanos())));
-        }
+    private static Duration pause(Duration roundTrip, int rest) {
+        return Duration.ofNanos(Math.clamp(roundTrip.toNanos() * rest, 1_000_000, LONGEST_PAUSE.toNanos()));
     }
 }
