@@ -5,10 +5,8 @@ import io.reactivelock.spring.internal.pools.PoolReport;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
-import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointExposure;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -40,15 +38,6 @@ final class LocksEndpointAutoConfiguration {
                 locks,
                 pools.getIfAvailable(() -> List::of),
                 sanitizingFunctions.orderedStream().toList(),
-                properties.showValues());
-    }
-
-    @Bean
-    @ConditionalOnMissingBean
-    @ConditionalOnBean(LocksEndpoint.class)
-    @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
-    LocksEndpoint.WebExtension reactiveLockEndpointWebExtension(
-            LocksEndpoint endpoint, LocksEndpointProperties properties) {
-        return new LocksEndpoint.WebExtension(endpoint, properties);
+                properties);
     }
 }

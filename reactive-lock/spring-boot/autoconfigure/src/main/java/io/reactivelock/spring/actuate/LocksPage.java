@@ -88,10 +88,10 @@ final class LocksPage {
 
     private PageViewer reader(SecurityContext caller) {
         PageViewer reader = PageViewer.readOnly();
-        if (!properties.showValues().isShown(caller, properties.roles())) {
+        if (!endpoint.showsNamesTo(caller)) {
             return reader.masked();
         }
-        return endpoint.sanitizes() ? reader.masked(name -> endpoint.hides(name, true)) : reader;
+        return endpoint.sanitizes() ? reader.masked(endpoint::hides) : reader;
     }
 
     /** Converts the principal's name to a valid operator name, so that an unusual name does not break the page. */

@@ -11,6 +11,7 @@ import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
+import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointExposure;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.EndpointAccessResolver;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -50,7 +51,8 @@ final class LocksPageAutoConfiguration {
 
     /** Revocation needs a property of its own, because an application may have unrestricted access to all endpoints. */
     @Bean
-    @ConditionalOnBean({LocksEndpoint.WebExtension.class, EndpointAccessResolver.class})
+    @ConditionalOnBean(EndpointAccessResolver.class)
+    @ConditionalOnAvailableEndpoint(value = LocksEndpoint.class, exposure = EndpointExposure.WEB)
     @ConditionalOnEnabled("management.endpoint.locks.show-page")
     LocksPage reactiveLockPage(
             ObjectProvider<LockOperations> operations,

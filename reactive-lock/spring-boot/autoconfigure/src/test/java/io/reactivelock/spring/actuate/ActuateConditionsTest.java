@@ -26,6 +26,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.actuate.endpoint.SanitizableData;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
+import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.ReactiveHealthContributor;
@@ -229,16 +230,15 @@ class ActuateConditionsTest {
                         "management.endpoints.web.exposure.include=locks",
                         "management.health.reactive-lock.enabled=false")
                 .run(context -> {
-                    assertThat(context)
-                            .hasSingleBean(LocksEndpoint.class)
-                            .hasSingleBean(LocksEndpoint.WebExtension.class);
+                    assertThat(context).hasSingleBean(LocksEndpoint.class);
                     assertNameIsMasked(context);
                 });
     }
 
     private static void assertNameIsMasked(ApplicationContext context) {
         context.getBean(LockClient.class).acquire(ITEM).block(PATIENCE);
-        assertThat(context.getBean(LocksEndpoint.class).locks().locks())
+        LocksEndpoint endpoint = context.getBean(LocksEndpoint.class);
+        assertThat(endpoint.locks(SecurityContext.NONE).locks())
                 .singleElement()
                 .extracting(LocksEndpoint.LeaseDescriptor::name)
                 .isEqualTo("******");

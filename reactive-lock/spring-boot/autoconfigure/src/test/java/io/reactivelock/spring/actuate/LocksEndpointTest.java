@@ -29,7 +29,10 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-class LocksEndpointWebExtensionTest {
+class LocksEndpointTest {
+    private static final LocksEndpointProperties SHOW_ALWAYS =
+            new LocksEndpointProperties(Show.ALWAYS, Set.of(), false);
+
     private final LockActivity activity = new LockActivity(Schedulers.parallel());
     private final LockClient locks = LockClient.create(
             InMemoryLockBackend.create(), LockClientOptions.defaults().observer(activity));
@@ -60,12 +63,12 @@ class LocksEndpointWebExtensionTest {
         locks.close().block(PATIENCE);
     }
 
-    private LocksEndpoint.WebExtension showing(Show showValues, String... roles) {
-        LocksEndpoint endpoint = new LocksEndpoint(activity, locks, List::of, List.of(), showValues);
-        return new LocksEndpoint.WebExtension(endpoint, new LocksEndpointProperties(showValues, Set.of(roles), false));
+    private LocksEndpoint showing(Show showValues, String... roles) {
+        LocksEndpointProperties properties = new LocksEndpointProperties(showValues, Set.of(roles), false);
+        return new LocksEndpoint(activity, locks, List::of, List.of(), properties);
     }
 
-    private static String name(LocksEndpoint.WebExtension endpoint, SecurityContext caller) {
+    private static String name(LocksEndpoint endpoint, SecurityContext caller) {
         return endpoint.locks(caller).locks().get(0).name();
     }
 
@@ -88,15 +91,13 @@ class LocksEndpointWebExtensionTest {
     @Test
     void confirmsNoGuessOfAMaskedName() {
         LocksEndpoint sanitized =
-                new LocksEndpoint(activity, locks, List::of, List.of(data -> data.withSanitizedValue()), Show.ALWAYS);
-        LocksEndpointProperties always = new LocksEndpointProperties(Show.ALWAYS, Set.of(), false);
+                new LocksEndpoint(activity, locks, List::of, List.of(data -> data.withSanitizedValue()), SHOW_ALWAYS);
 
-        for (var endpoint : List.of(showing(Show.NEVER), new LocksEndpoint.WebExtension(sanitized, always))) {
+        for (var endpoint : List.of(showing(Show.NEVER), sanitized)) {
             assertThat(List.of("42", "43"))
                     .map(id -> endpoint.lock(SecurityContext.NONE, "item", id).getStatus())
                     .containsOnly(403);
         }
-        assertThat(sanitized.lock("item", "42")).isNull();
     }
 
     @Test
@@ -177,8 +178,8 @@ class LocksEndpointWebExtensionTest {
                 .every(Duration.ofDays(365), lease -> Mono.empty())
                 .subscribe();
 
-        assertThat(new LocksEndpoint(activity, cutOff, List::of, List.of(), Show.ALWAYS)
-                        .locks()
+        assertThat(new LocksEndpoint(activity, cutOff, List::of, List.of(), SHOW_ALWAYS)
+                        .locks(SecurityContext.NONE)
                         .jobs())
                 .containsExactly(new LocksEndpoint.JobDescriptor("job:report", "job", false, null));
         schedule.dispose();
