@@ -1,6 +1,7 @@
 package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.Map;
@@ -9,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -22,7 +22,7 @@ import org.springframework.util.ReflectionUtils;
 /** Auto-configuration of the health indicator on Boot 3, whose types this module cannot compile against. */
 @AutoConfiguration(afterName = "io.reactivelock.spring.client.ReactiveLockAutoConfiguration")
 @ConditionalOnClass(name = Boot3HealthAutoConfiguration.INDICATOR)
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @ConditionalOnSingleCandidate(LockClient.class)
 @ConditionalOnExpression("${management.health.reactive-lock.enabled:${management.health.defaults.enabled:true}}")
 @Import(LockActivity.Registration.class)

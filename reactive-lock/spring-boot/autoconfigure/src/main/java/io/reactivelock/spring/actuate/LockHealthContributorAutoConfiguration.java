@@ -1,9 +1,9 @@
 package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -18,7 +18,7 @@ import reactor.core.publisher.Mono;
 /** Auto-configuration of {@code reactiveLock}, the health indicator of the lock backend. */
 @AutoConfiguration(afterName = "io.reactivelock.spring.client.ReactiveLockAutoConfiguration")
 @ConditionalOnClass({ReactiveHealthContributor.class, ConditionalOnEnabledHealthIndicator.class})
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @ConditionalOnSingleCandidate(LockClient.class)
 @ConditionalOnEnabledHealthIndicator("reactive-lock")
 @Import(LockActivity.Registration.class)

@@ -3,9 +3,9 @@ package io.reactivelock.spring.actuate;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.reactivelock.micrometer.FencingGuardMetrics;
 import io.reactivelock.micrometer.LockMetrics;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
@@ -19,7 +19,7 @@ import org.springframework.context.annotation.Bean;
                     "org.springframework.boot.actuate.autoconfigure.metrics.export.simple.SimpleMetricsExportAutoConfiguration"
         })
 @ConditionalOnClass({LockMetrics.class, MeterRegistry.class})
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @ConditionalOnBean(MeterRegistry.class)
 final class LockMetricsAutoConfiguration {
     @Bean

@@ -9,12 +9,12 @@ import io.reactivelock.micrometer.LockObservationConvention;
 import io.reactivelock.micrometer.LockObservationDocumentation;
 import io.reactivelock.micrometer.LockObservations;
 import io.reactivelock.spring.LockClientCustomizer;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import java.util.Arrays;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
@@ -27,7 +27,7 @@ import org.springframework.context.annotation.Bean;
             "org.springframework.boot.actuate.autoconfigure.observation.ObservationAutoConfiguration"
         })
 @ConditionalOnClass({LockObservations.class, ObservationRegistry.class, MeterFilter.class})
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @ConditionalOnBean(ObservationRegistry.class)
 final class LockObservationAutoConfiguration {
     @Bean

@@ -1,9 +1,9 @@
 package io.reactivelock.spring.client;
 
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -11,7 +11,7 @@ import org.springframework.context.annotation.Role;
 
 /** Auto-configuration that validates a configured cleanup age. */
 @AutoConfiguration
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @ConditionalOnProperty("reactive-lock.fencing.cleanup-age")
 @EnableConfigurationProperties(FencingGuardProperties.class)
 final class CleanupAgeAutoConfiguration {

@@ -4,11 +4,11 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import io.reactivelock.spring.internal.databases.GuardSchema;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -29,7 +29,7 @@ import reactor.core.publisher.Mono;
             "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"
         })
 @ConditionalOnClass({R2dbcFencingGuard.class, ConnectionFactory.class})
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @EnableConfigurationProperties(FencingGuardProperties.class)
 @Import(StartUp.DatabaseInitializationOrder.class)

@@ -3,12 +3,12 @@ package io.reactivelock.spring.client;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import io.reactivelock.spring.internal.databases.GuardSchema;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -18,7 +18,7 @@ import org.springframework.context.annotation.Lazy;
 /** Auto-configuration of {@link LockOperations} on the application's backend, with its only or primary guard. */
 @AutoConfiguration(after = {ReactiveLockAutoConfiguration.class, FencingGuardAutoConfiguration.class})
 @ConditionalOnClass(LockOperations.class)
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @ConditionalOnSingleCandidate(LockBackend.class)
 final class LockOperationsAutoConfiguration {
 

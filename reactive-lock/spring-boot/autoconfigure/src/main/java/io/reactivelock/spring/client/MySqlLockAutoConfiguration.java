@@ -4,6 +4,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.LockClient;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import io.reactivelock.spring.internal.databases.SqlDatabase;
 import io.reactivelock.spring.internal.redis.LocksRedisUrl;
 import java.util.regex.Pattern;
@@ -11,7 +12,6 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -40,7 +40,7 @@ import org.springframework.util.ClassUtils;
             "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"
         })
 @ConditionalOnClass({MySqlLockBackend.class, ConnectionFactory.class})
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @Conditional({LocksRedisUrl.RedisIsNotChosen.class, MySqlLockAutoConfiguration.MySqlIsSelected.class})
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})

@@ -4,11 +4,11 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.LockClient;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import io.reactivelock.spring.internal.databases.SqlDatabase;
 import io.reactivelock.spring.internal.redis.LocksRedisUrl;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -32,7 +32,7 @@ import org.springframework.context.annotation.Lazy;
             "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"
         })
 @ConditionalOnClass({PostgresLockBackend.class, ConnectionFactory.class})
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @Conditional(LocksRedisUrl.RedisIsNotChosen.class)
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})

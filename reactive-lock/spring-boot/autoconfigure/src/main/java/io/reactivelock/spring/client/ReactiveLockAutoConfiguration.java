@@ -7,21 +7,19 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.LockClientCustomizer;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.client.StartUp.LockWarmUp;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import io.reactivelock.spring.internal.LockUse;
-import io.reactivelock.spring.internal.PropertyRule;
 import io.reactivelock.spring.internal.StrippingBindHandler;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import reactor.util.Logger;
@@ -40,8 +38,7 @@ import reactor.util.Loggers;
             PostgresLockAutoConfiguration.class,
             RedisLockAutoConfiguration.class
         })
-@Conditional(PropertyRule.ValidSwitches.class)
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @EnableConfigurationProperties(ReactiveLockProperties.class)
 public final class ReactiveLockAutoConfiguration {
     private static final Logger LOG = Loggers.getLogger(ReactiveLockAutoConfiguration.class);

@@ -5,6 +5,7 @@ import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.client.ReactiveLockProperties.Redis;
 import io.reactivelock.spring.client.ReactiveLockProperties.Replicas;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.PropertySetter;
 import io.reactivelock.spring.internal.StartupException;
@@ -16,7 +17,6 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
@@ -42,7 +42,7 @@ import org.springframework.util.StringUtils;
             "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration"
         })
 @ConditionalOnClass(RedisLockBackend.class)
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties(ReactiveLockProperties.class)
 public final class RedisLockAutoConfiguration {

@@ -9,23 +9,25 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Matches unless the named property binds to false. Boot's conditions compare the raw text, so they disagree with the
- * bound value for {@code yes} or a trailing space.
+ * Matches unless one of the named properties binds to false, and fails startup for a value that is no boolean. Boot's
+ * conditions treat every text except {@code true} as off, so a typo or a trailing space would silently disable locking.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Conditional(ConditionalOnEnabled.OnEnabled.class)
 public @interface ConditionalOnEnabled {
-    String value();
+    String[] value();
 
     final class OnEnabled extends SpringBootCondition {
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            String name =
-                    metadata.getAnnotations().get(ConditionalOnEnabled.class).getString("value");
-            boolean isOn = StrippingBindHandler.binder(context.getEnvironment())
-                    .bind(name, Boolean.class)
-                    .orElse(true);
-            return new ConditionOutcome(isOn, name + " is " + isOn);
+            String[] names =
+                    metadata.getAnnotations().get(ConditionalOnEnabled.class).getStringArray("value");
+            for (String name : names) {
+                if (!StrippingBindHandler.isOn(context.getEnvironment(), name)) {
+                    return ConditionOutcome.noMatch(name + " is false");
+                }
+            }
+            return ConditionOutcome.match();
         }
     }
 }

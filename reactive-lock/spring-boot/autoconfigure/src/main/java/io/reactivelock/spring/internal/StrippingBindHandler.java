@@ -35,6 +35,11 @@ public final class StrippingBindHandler extends AbstractBindHandler {
         return Binder.get(environment, new StrippingBindHandler(BindHandler.DEFAULT, environment));
     }
 
+    /** Reads a boolean property whose default is true. */
+    public static boolean isOn(Environment environment, String name) {
+        return binder(environment).bind(name, Boolean.class).orElse(true);
+    }
+
     @Override
     public @Nullable Object onSuccess(
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {

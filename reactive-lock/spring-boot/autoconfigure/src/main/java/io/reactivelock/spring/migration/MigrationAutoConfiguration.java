@@ -1,12 +1,12 @@
 package io.reactivelock.spring.migration;
 
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import io.reactivelock.sql.internal.MigrationSession;
 import liquibase.integration.spring.SpringLiquibase;
 import org.flywaydb.core.Flyway;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -16,7 +16,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 /** Auto-configuration that lets the application's migration tool write to enforced tables. */
 @AutoConfiguration
 @ConditionalOnClass({DelegatingDataSource.class, MigrationSession.class})
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 final class MigrationAutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)

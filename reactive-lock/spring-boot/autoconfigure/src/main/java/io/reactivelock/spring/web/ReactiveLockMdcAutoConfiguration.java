@@ -3,10 +3,10 @@ package io.reactivelock.spring.web;
 import io.micrometer.context.ContextRegistry;
 import io.micrometer.context.ThreadLocalAccessor;
 import io.reactivelock.Lease;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 
@@ -16,8 +16,7 @@ import org.springframework.context.annotation.Bean;
  */
 @AutoConfiguration
 @ConditionalOnClass({ContextRegistry.class, MDC.class})
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@ConditionalOnBooleanProperty(name = "reactive-lock.mdc.enabled", matchIfMissing = true)
+@ConditionalOnEnabled({"reactive-lock.enabled", "reactive-lock.mdc.enabled"})
 public final class ReactiveLockMdcAutoConfiguration {
     /** Called by Spring. */
     ReactiveLockMdcAutoConfiguration() {}

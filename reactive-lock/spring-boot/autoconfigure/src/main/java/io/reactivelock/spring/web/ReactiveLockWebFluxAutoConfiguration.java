@@ -1,8 +1,8 @@
 package io.reactivelock.spring.web;
 
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -18,8 +18,7 @@ import org.springframework.web.reactive.DispatcherHandler;
         })
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
 @ConditionalOnClass(DispatcherHandler.class)
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@ConditionalOnBooleanProperty(name = "reactive-lock.web.problem-details", matchIfMissing = true)
+@ConditionalOnEnabled({"reactive-lock.enabled", "reactive-lock.web.problem-details"})
 @EnableConfigurationProperties(LockWebProperties.class)
 public final class ReactiveLockWebFluxAutoConfiguration {
     /** Called by Spring. */

@@ -1,9 +1,9 @@
 package io.reactivelock.spring.web;
 
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -19,8 +19,7 @@ import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandl
         })
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 @ConditionalOnClass(DispatcherServlet.class)
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@ConditionalOnBooleanProperty(name = "reactive-lock.web.problem-details", matchIfMissing = true)
+@ConditionalOnEnabled({"reactive-lock.enabled", "reactive-lock.web.problem-details"})
 @EnableConfigurationProperties(LockWebProperties.class)
 final class ReactiveLockWebMvcAutoConfiguration {
     @Bean

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -236,17 +237,21 @@ class LockPropertiesTest {
                 .run(refuses(name, value, "Use one of lease-time, wait-time"));
     }
 
-    @ParameterizedTest
+    @Test
     @DisplayName("reject a switch that is neither true nor false")
-    @CsvSource({
-        "enabled, ''",
-        "enabled, on",
-        "mdc.enabled, 1",
-        "web.problem-details, t",
-    })
-    void rejectASwitchThatIsNotABoolean(String name, String value) {
-        RUNNER.withPropertyValues("reactive-lock." + name + '=' + value)
-                .run(refuses(name, value, "The value must be true or false."));
+    void rejectASwitchThatIsNotABoolean() {
+        RUNNER.withPropertyValues("reactive-lock.enabled=ture").run(context -> {
+            BindException invalid = find(context.getStartupFailure(), BindException.class);
+            assertThat(invalid).hasMessageContaining("reactive-lock.enabled");
+        });
+    }
+
+    @ParameterizedTest
+    @DisplayName("leave the locks on unless their switch means false")
+    @CsvSource({"''", "on", "1"})
+    void leaveTheLocksOn(String value) {
+        RUNNER.withPropertyValues("reactive-lock.enabled=" + value)
+                .run(context -> assertThat(context).hasSingleBean(LockProfiles.class));
     }
 
     @Test

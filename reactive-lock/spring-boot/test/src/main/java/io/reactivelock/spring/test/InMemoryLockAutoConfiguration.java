@@ -6,9 +6,9 @@ import io.reactivelock.spring.client.JdbcLockAutoConfiguration;
 import io.reactivelock.spring.client.MySqlLockAutoConfiguration;
 import io.reactivelock.spring.client.PostgresLockAutoConfiguration;
 import io.reactivelock.spring.client.RedisLockAutoConfiguration;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
@@ -24,7 +24,7 @@ import org.springframework.context.annotation.Bean;
             PostgresLockAutoConfiguration.class,
             RedisLockAutoConfiguration.class
         })
-@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnEnabled("reactive-lock.enabled")
 class InMemoryLockAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
