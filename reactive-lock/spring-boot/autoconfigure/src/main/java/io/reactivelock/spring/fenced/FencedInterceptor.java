@@ -3,6 +3,7 @@ package io.reactivelock.spring.fenced;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.internal.aop.ReactiveReturnType;
 import io.reactivelock.spring.internal.pools.Uncancelled;
 import io.reactivelock.sql.internal.Withdrawal;
 import java.lang.reflect.Method;
@@ -10,7 +11,6 @@ import java.util.Map;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransaction;
@@ -49,46 +49,28 @@ final class FencedInterceptor implements MethodInterceptor {
             return invocation.proceed();
         }
         @Nullable Object[] arguments = invocation.getArguments();
-        Publisher<?> fenced = method.isStream(arguments)
+        ReactiveReturnType result = method.result();
+        Flux<Object> fenced = method.isStream(arguments)
                 ? collected(method, (ProxyMethodInvocation) invocation)
-                : fenced(method, arguments, method.result().published(invocation.proceed()));
-        return method.result().returned(fenced);
+                : fenced(method, arguments, Flux.from(result.toPublisher(invocation.proceed())));
+        return result.fromPublisher(result.isMultiValue() ? fenced : fenced.singleOrEmpty());
     }
 
     /** Collects the entities of a publisher before the write takes a connection. */
-    private Publisher<?> collected(FencedMethod method, ProxyMethodInvocation invocation) {
-        Mono<Publisher<?>> known = method.collect(invocation.getArguments()).map(arguments -> {
-            MethodInvocation write = invocation.invocableClone(method.streamed(arguments));
-            return fenced(method, arguments, proceed(method, write));
+    private Flux<Object> collected(FencedMethod method, ProxyMethodInvocation invocation) {
+        return method.collect(invocation.getArguments()).flatMapMany(arguments -> {
+            var write = (ProxyMethodInvocation) invocation.invocableClone(method.streamed(arguments));
+            return fenced(method, arguments, method.result().proceed(write));
         });
-        return method.result().isMany() ? known.flatMapMany(it -> it) : known.flatMap(Mono::fromDirect);
-    }
-
-    private static Publisher<?> proceed(FencedMethod method, MethodInvocation write) {
-        try {
-            return method.result().published(write.proceed());
-        } catch (Throwable e) {
-            return Flux.error(e);
-        }
     }
 
     /** A call without tokens has nothing to write, so it needs no transaction. */
-    private Publisher<?> fenced(FencedMethod method, @Nullable Object[] arguments, Publisher<?> write) {
-        if (method.result().isMany()) {
-            return Flux.deferContextual(context -> {
-                Flux<Object> unfenced = Flux.from(write);
-                Map<String, FencingToken> tokens = method.tokens(context, arguments);
-                return tokens.isEmpty()
-                        ? unfenced
-                        : transaction.transactional(check(tokens).thenMany(unfenced));
-            });
-        }
-        return Mono.deferContextual(context -> {
-            Mono<Object> unfenced = Mono.fromDirect(write);
+    private Flux<Object> fenced(FencedMethod method, @Nullable Object[] arguments, Flux<Object> write) {
+        return Flux.deferContextual(context -> {
             Map<String, FencingToken> tokens = method.tokens(context, arguments);
             return tokens.isEmpty()
-                    ? unfenced
-                    : transaction.transactional(check(tokens).then(unfenced));
+                    ? write
+                    : transaction.transactional(check(tokens).thenMany(write));
         });
     }
 

@@ -4,6 +4,8 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.spring.Fenced;
 import io.reactivelock.spring.UnfencedWriteException;
+import io.reactivelock.spring.internal.aop.BlockingReturnType;
+import io.reactivelock.spring.internal.aop.ReactiveReturnType;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
@@ -17,13 +19,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Publisher;
-import org.springframework.core.KotlinDetector;
 import org.springframework.core.ReactiveAdapter;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.data.r2dbc.repository.Modifying;
 import org.springframework.data.repository.core.RepositoryInformation;
+import org.springframework.util.Assert;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
@@ -39,7 +40,7 @@ import reactor.util.context.ContextView;
  */
 record FencedMethod(
         String name,
-        WriteResult result,
+        ReactiveReturnType result,
         List<ResourceExpression> resources,
         WriteSubjects subjects,
         Optional<ReactiveAdapter> stream) {
@@ -93,7 +94,19 @@ record FencedMethod(
         }
         Optional<ReactiveAdapter> stream =
                 resources.isEmpty() ? Optional.empty() : subjects.type(method).map(FencedMethod::adapter);
-        return new FencedMethod(name, WriteResult.of(method, name), resources, subjects, stream);
+        return new FencedMethod(name, returnType(method, name), resources, subjects, stream);
+    }
+
+    private static ReactiveReturnType returnType(Method method, String name) {
+        try {
+            Assert.isTrue(!BlockingReturnType.isBlocking(method), "it returns " + method.getReturnType());
+            return ReactiveReturnType.of(method);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalStateException(
+                    name + " is @Fenced and must return a Mono, a Flux or another reactive type, or be a suspending"
+                            + " function, but " + e.getMessage(),
+                    e);
+        }
     }
 
     private static @Nullable ReactiveAdapter adapter(Class<?> type) {
@@ -169,43 +182,5 @@ record FencedMethod(
                 name + " is @Fenced, but there is " + missing + " in the Reactor Context: return a Mono or a Flux, and"
                         + " subscribe to it inside withLock, or in a @Locked method",
                 null);
-    }
-
-    /**
-     * Converter between a method's return type and the publisher of the write.
-     *
-     * @param adapter the return type's adapter, or null for a suspending function, which the proxy resumes with the
-     *     publisher's value
-     */
-    record WriteResult(@Nullable ReactiveAdapter adapter) {
-        /**
-         * @throws IllegalStateException if the method is not reactive
-         */
-        static WriteResult of(Method method, String name) {
-            if (KotlinDetector.isSuspendingFunction(method)) {
-                return new WriteResult(null);
-            }
-            ReactiveAdapter adapter =
-                    ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType());
-            if (adapter == null) {
-                throw new IllegalStateException(
-                        name + " is @Fenced and must return a Mono, a Flux or another reactive type, "
-                                + "or be a suspending function, but returns "
-                                + method.getReturnType().getSimpleName());
-            }
-            return new WriteResult(adapter);
-        }
-
-        boolean isMany() {
-            return adapter != null && adapter.isMultiValue();
-        }
-
-        Publisher<?> published(@Nullable Object result) {
-            return adapter == null ? (Publisher<?>) Objects.requireNonNull(result) : adapter.toPublisher(result);
-        }
-
-        Object returned(Publisher<?> publisher) {
-            return adapter == null ? publisher : adapter.fromPublisher(publisher);
-        }
     }
 }

@@ -88,8 +88,9 @@ public record ReactiveReturnType(
         return adapter == null ? publisher : adapter.fromPublisher(publisher);
     }
 
+    /** Converts a value of the declared return type to a publisher. */
     @SuppressWarnings("unchecked") // the interceptors of a suspending function return a publisher
-    private Publisher<Object> toPublisher(@Nullable Object result) {
+    public Publisher<Object> toPublisher(@Nullable Object result) {
         if (adapter != null) {
             return adapter.toPublisher(result);
         }
