@@ -34,13 +34,7 @@ final class JoiningManagerPostProcessors {
      * Decorates the manager of each {@code @Transactional} method, whatever its qualifier. This post-processor must be
      * registered before the first advisor is created.
      */
-    static final class ForAnnotations implements BeanPostProcessor, PriorityOrdered {
-        private final ApplicationContext beans;
-
-        ForAnnotations(ApplicationContext beans) {
-            this.beans = beans;
-        }
-
+    record ForAnnotations(ApplicationContext beans) implements BeanPostProcessor, PriorityOrdered {
         @Override
         public int getOrder() {
             return LOWEST_PRECEDENCE;

@@ -20,7 +20,8 @@ import reactor.util.Loggers;
  * Handler that answers lock and guard exceptions with RFC 9457 problem details. It runs after the exception handlers of
  * controllers and controller advice, and before Spring Boot's error page.
  */
-final class ProblemWriter implements WebExceptionHandler, Ordered {
+record ProblemWriter(LockWebProperties properties, ServerCodecConfigurer codecs)
+        implements WebExceptionHandler, Ordered {
     private static final Logger LOG = Loggers.getLogger(ProblemWriter.class);
 
     /**
@@ -28,14 +29,6 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
      * application's bean comes first.
      */
     private static final int BEFORE_THE_ERROR_PAGE = -2;
-
-    private final LockWebProperties properties;
-    private final ServerResponse.Context context;
-
-    ProblemWriter(LockWebProperties properties, ServerCodecConfigurer codecs) {
-        this.properties = properties;
-        this.context = new WriterContext(codecs.getWriters());
-    }
 
     @Override
     public int getOrder() {
@@ -58,7 +51,7 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
                     }
                 })
                 .bodyValue(ProblemDetails.of(problem, instance))
-                .flatMap(response -> response.writeTo(exchange, context));
+                .flatMap(response -> response.writeTo(exchange, new WriterContext(codecs.getWriters())));
     }
 
     private record WriterContext(List<HttpMessageWriter<?>> messageWriters) implements ServerResponse.Context {

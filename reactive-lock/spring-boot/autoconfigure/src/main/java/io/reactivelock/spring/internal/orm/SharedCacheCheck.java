@@ -16,15 +16,9 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
 
 /** Fails startup if a fenced holder could read a JPA provider's shared cache, which its session cannot bypass. */
-public final class SharedCacheCheck implements SmartInitializingSingleton {
+public record SharedCacheCheck(ConfigurableListableBeanFactory beans) implements SmartInitializingSingleton {
     private static final boolean HAS_HIBERNATE = OptionalClasses.has("org.hibernate.engine.spi.SessionImplementor");
     private static final String SHARED_BY_DEFAULT = "eclipselink.cache.shared.default";
-
-    private final ConfigurableListableBeanFactory beans;
-
-    public SharedCacheCheck(ConfigurableListableBeanFactory beans) {
-        this.beans = beans;
-    }
 
     @Override
     public void afterSingletonsInstantiated() {
