@@ -4,6 +4,7 @@ import io.reactivelock.operate.page.PageReply;
 import io.reactivelock.operate.page.PageRequest;
 import io.reactivelock.spring.actuate.LocksPage.Csrf;
 import io.reactivelock.spring.internal.Headers;
+import io.reactivelock.spring.internal.OptionalClasses;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
 import java.util.Optional;
@@ -21,7 +22,6 @@ import org.springframework.http.server.reactive.ServerHttpResponse;
 import org.springframework.http.server.reactive.observation.ServerRequestObservationContext;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.web.server.csrf.CsrfToken;
-import org.springframework.util.ClassUtils;
 import org.springframework.web.reactive.HandlerMapping;
 import org.springframework.web.server.ResponseStatusException;
 import org.springframework.web.server.ServerWebExchange;
@@ -34,8 +34,8 @@ import reactor.core.publisher.Mono;
  * @param path null if a filter hides the endpoint
  */
 record ReactivePageMapping(LocksPage page, @Nullable String path) implements HandlerMapping, Ordered {
-    private static final boolean HAS_SECURITY = ClassUtils.isPresent(
-            "org.springframework.security.web.server.csrf.CsrfToken", ReactivePageMapping.class.getClassLoader());
+    private static final boolean HAS_SECURITY =
+            OptionalClasses.has("org.springframework.security.web.server.csrf.CsrfToken");
 
     @Override
     public int getOrder() {

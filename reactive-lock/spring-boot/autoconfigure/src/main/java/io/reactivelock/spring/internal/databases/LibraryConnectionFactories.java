@@ -4,18 +4,17 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Wrapped;
+import io.reactivelock.spring.internal.OptionalClasses;
 import java.util.stream.Stream;
 import org.springframework.r2dbc.connection.DelegatingConnectionFactory;
 import org.springframework.r2dbc.connection.TransactionAwareConnectionFactoryProxy;
-import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /** Derives the {@link ConnectionFactory} for the library's own statements from the application's primary one. */
 final class LibraryConnectionFactories {
-    private static final boolean HAS_SPRING = ClassUtils.isPresent(
-            "org.springframework.r2dbc.connection.DelegatingConnectionFactory",
-            LibraryConnectionFactories.class.getClassLoader());
+    private static final boolean HAS_SPRING =
+            OptionalClasses.has("org.springframework.r2dbc.connection.DelegatingConnectionFactory");
 
     private LibraryConnectionFactories() {}
 

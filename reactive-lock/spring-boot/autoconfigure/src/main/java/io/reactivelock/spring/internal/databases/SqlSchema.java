@@ -6,6 +6,7 @@ import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.Resources;
 import io.reactivelock.shared.internal.framework.StartupChecks;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.sql.internal.pools.SqlFirewall;
 import java.sql.SQLException;
@@ -14,7 +15,6 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
-import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
@@ -42,8 +42,7 @@ public enum SqlSchema {
     private static final String WITHOUT_FIREWALL = "Remove the wall filter from the pool that holds the locks and from"
             + " each pool that locked code writes to. Other pools can keep it.";
 
-    private static final boolean HAS_R2DBC =
-            ClassUtils.isPresent("io.r2dbc.spi.R2dbcException", SqlSchema.class.getClassLoader());
+    private static final boolean HAS_R2DBC = OptionalClasses.has("io.r2dbc.spi.R2dbcException");
 
     private final String owner;
 
