@@ -2,6 +2,7 @@ package io.reactivelock.mutiny.internal;
 
 import static io.reactivelock.mutiny.internal.Libraries.findInHibernate;
 import static io.reactivelock.mutiny.internal.Libraries.method;
+import static io.reactivelock.shared.internal.reflection.ForeignType.hierarchy;
 
 import io.reactivelock.shared.internal.Warnings;
 import io.vertx.core.Context;
@@ -18,7 +19,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /** Inspects the Hibernate Reactive sessions on a Vert.x context by reflection, because that library is optional. */
@@ -40,7 +40,7 @@ final class HibernateSessions {
     private static final ClassValue<Optional<Function<Object, SessionState>>> STATE_READERS = new ClassValue<>() {
         @Override
         protected Optional<Function<Object, SessionState>> computeValue(Class<?> type) {
-            return supertypes(type)
+            return hierarchy(type)
                     .filter(role -> SESSIONS.contains(role.getName()))
                     .findAny()
                     .map(role -> stateReader(type, role));
@@ -145,10 +145,5 @@ final class HibernateSessions {
         return method(type, name)
                 .orElseThrow(() -> new IllegalStateException("cannot tell whether this version of Hibernate Reactive"
                         + " has an open transaction; use version 3.2 to 5.1"));
-    }
-
-    private static Stream<Class<?>> supertypes(Class<?> type) {
-        return Stream.concat(Stream.<Class<?>>ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
-                .flatMap(parent -> Stream.concat(Stream.of(parent), supertypes(parent)));
     }
 }

@@ -1,5 +1,7 @@
 package io.reactivelock.shared.internal.bytecode;
 
+import static io.reactivelock.shared.internal.reflection.ForeignType.hierarchy;
+
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.Method;
@@ -31,7 +33,7 @@ public final class DatabaseTypes {
     /** Returns whether a type belongs to a database API, or extends one, as a repository does. */
     public static boolean isApi(Class<?> type) {
         return !Throwable.class.isAssignableFrom(type)
-                && supertypes(type).anyMatch(each -> API.matcher(each.getName()).lookingAt());
+                && hierarchy(type).anyMatch(each -> API.matcher(each.getName()).lookingAt());
     }
 
     /**
@@ -51,7 +53,7 @@ public final class DatabaseTypes {
 
     private static boolean containsEntity(Type type, Class<?> bean) {
         if (type instanceof Class<?> plain && !plain.isArray()) {
-            return isApi(plain) || supertypes(plain).anyMatch(DatabaseTypes::isMapped);
+            return isApi(plain) || hierarchy(plain).anyMatch(DatabaseTypes::isMapped);
         }
         Stream<Type> parts = switch (type) {
             case Class<?> array -> Stream.of(array.getComponentType());
@@ -68,7 +70,7 @@ public final class DatabaseTypes {
     private static Stream<Type> argumentsFor(TypeVariable<?> variable, Class<?> bean) {
         int position =
                 List.of(variable.getGenericDeclaration().getTypeParameters()).indexOf(variable);
-        return supertypes(bean)
+        return hierarchy(bean)
                 .flatMap(type -> Stream.concat(
                         Stream.ofNullable(type.getGenericSuperclass()), Stream.of(type.getGenericInterfaces())))
                 .flatMap(parent -> parent instanceof ParameterizedType generic
@@ -82,12 +84,5 @@ public final class DatabaseTypes {
                 .flatMap(element -> Stream.of(element.getDeclaredAnnotations()))
                 .anyMatch(
                         each -> MAPPING.matcher(each.annotationType().getName()).matches());
-    }
-
-    /** Begins with the type itself. */
-    static Stream<Class<?>> supertypes(Class<?> type) {
-        Stream<Class<?>> parents =
-                Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()));
-        return Stream.concat(Stream.of(type), parents.flatMap(DatabaseTypes::supertypes));
     }
 }

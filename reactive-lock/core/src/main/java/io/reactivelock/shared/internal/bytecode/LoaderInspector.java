@@ -1,6 +1,6 @@
 package io.reactivelock.shared.internal.bytecode;
 
-import static io.reactivelock.shared.internal.bytecode.DatabaseTypes.supertypes;
+import static io.reactivelock.shared.internal.reflection.ForeignType.hierarchy;
 
 import java.io.UncheckedIOException;
 import java.lang.classfile.CodeElement;
@@ -162,7 +162,7 @@ public final class LoaderInspector {
                                                 target.methodName() + target.lookupDescriptor()));
                     case FieldInstruction access
                     when isOwn(code.owner()) ->
-                        supertypes(code.load(access.owner().asSymbol()))
+                        hierarchy(code.load(access.owner().asSymbol()))
                                 .filter(this::isOwn)
                                 .flatMap(type -> Stream.of(type.getDeclaredFields()))
                                 .anyMatch(field -> access.name().equalsString(field.getName())
@@ -197,7 +197,7 @@ public final class LoaderInspector {
             return suspects
                     && !isFollowed
                     && ((isOwn(type) && Modifier.isAbstract(type.getModifiers()))
-                            || supertypes(type)
+                            || hierarchy(type)
                                     .flatMap(each -> Stream.of(each.getDeclaredFields()))
                                     .anyMatch(field -> DatabaseTypes.isApi(field.getType())));
         }
@@ -219,7 +219,7 @@ public final class LoaderInspector {
 
         /** A function that is passed as a value is called by code that the search does not read. */
         private boolean isQueryingFunction(Class<?> type) {
-            return supertypes(type)
+            return hierarchy(type)
                     .filter(each -> isIn(FUNCTION, each))
                     .flatMap(function -> Stream.of(function.getMethods()))
                     .filter(method -> Modifier.isAbstract(method.getModifiers()))
@@ -235,7 +235,7 @@ public final class LoaderInspector {
                 return false;
             }
             boolean isAll = signature.startsWith("<init>") && (isOwn(type) || type.isAnonymousClass());
-            List<Code> found = supertypes(type)
+            List<Code> found = hierarchy(type)
                     .filter(owner -> isOwn(owner) || !isIn(LIBRARY, owner))
                     .flatMap(owner -> methodsOf(owner).stream().map(method -> new Code(owner, method)))
                     .filter(code -> code.method().code().isPresent())

@@ -82,7 +82,8 @@ public final class ForeignType {
         opener.accept(member);
     }
 
-    static Stream<Class<?>> hierarchy(Class<?> type) {
+    /** Returns a type, and then all its superclasses and interfaces. An interface can occur more than once. */
+    public static Stream<Class<?>> hierarchy(Class<?> type) {
         Stream<Class<?>> parents =
                 Stream.concat(Stream.<Class<?>>ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()));
         return Stream.concat(Stream.of(type), parents.flatMap(ForeignType::hierarchy));

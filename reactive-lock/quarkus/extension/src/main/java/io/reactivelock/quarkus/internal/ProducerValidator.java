@@ -1,5 +1,7 @@
 package io.reactivelock.quarkus.internal;
 
+import static io.reactivelock.shared.internal.reflection.ForeignType.hierarchy;
+
 import jakarta.enterprise.inject.build.compatible.spi.BeanInfo;
 import jakarta.enterprise.lang.model.declarations.ClassInfo;
 import jakarta.enterprise.lang.model.types.Type;
@@ -38,15 +40,10 @@ final class ProducerValidator {
 
     /** Adds a class with locked methods that is no bean, because a producer of its supertype can hide it. */
     void addPlainClass(Class<?> locked) {
-        supertypes(locked)
+        hierarchy(locked)
+                .filter(type -> type != locked && type != Object.class)
                 .flatMap(type -> producersByType.getOrDefault(type.getName(), Set.of()).stream())
                 .forEach(producer -> produced.add(new Use(producer, locked.getName())));
-    }
-
-    private static Stream<Class<?>> supertypes(Class<?> type) {
-        return Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
-                .filter(parent -> parent != Object.class)
-                .flatMap(parent -> Stream.concat(Stream.of(parent), supertypes(parent)));
     }
 
     void addInjectionPoints(BeanInfo bean) {
