@@ -2,6 +2,7 @@ package io.reactivelock.internal;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -18,7 +19,8 @@ final class ElasticThreads implements Executor {
     private static final long IDLE_SECONDS = 10;
     private static final long STALL_MILLIS = 10;
 
-    private static final AtomicInteger THREADS = new AtomicInteger();
+    private static final ThreadFactory THREADS =
+            Thread.ofPlatform().daemon().name("reactive-lock-signal-", 1).factory();
 
     private final Scheduler timer;
     private final AtomicBoolean watching = new AtomicBoolean();
@@ -31,14 +33,8 @@ final class ElasticThreads implements Executor {
     ElasticThreads(Scheduler timer) {
         this.timer = timer;
         threads = new ThreadPoolExecutor(
-                USUAL, MAX, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), ElasticThreads::thread);
+                USUAL, MAX, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), THREADS);
         threads.allowCoreThreadTimeOut(true);
-    }
-
-    private static Thread thread(Runnable work) {
-        Thread thread = new Thread(work, "reactive-lock-signal-" + THREADS.incrementAndGet());
-        thread.setDaemon(true);
-        return thread;
     }
 
     @Override

@@ -1,13 +1,13 @@
 package io.reactivelock.shared.internal;
 
 import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /** A thread-safe set that keeps only its newest elements. */
 public final class RecentSet<T> {
     private final int limit;
-    private final Set<T> oldestFirst = new LinkedHashSet<>();
+    private final SequencedSet<T> oldestFirst = new LinkedHashSet<>();
 
     public RecentSet(int limit) {
         this.limit = limit;
@@ -16,12 +16,7 @@ public final class RecentSet<T> {
     /** Adds an element, and returns the element that had to make room, or null. */
     public synchronized @Nullable T add(T element) {
         oldestFirst.add(element);
-        if (oldestFirst.size() <= limit) {
-            return null;
-        }
-        T oldest = oldestFirst.iterator().next();
-        oldestFirst.remove(oldest);
-        return oldest;
+        return oldestFirst.size() > limit ? oldestFirst.removeFirst() : null;
     }
 
     public synchronized void remove(T element) {
