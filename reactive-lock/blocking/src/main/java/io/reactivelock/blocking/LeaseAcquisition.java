@@ -167,6 +167,6 @@ final class LeaseAcquisition {
     }
 
     private Optional<Lease> receive(Mono<Lease> acquire, @Nullable Duration limit) throws InterruptedException {
-        return BlockingCalls.awaitLease(acquire, limit, wait.interruptible());
+        return BlockingCalls.awaitLease(acquire, limit, wait);
     }
 }

@@ -86,7 +86,7 @@ class BlockingCallsTest {
             Mono<Lease> acquire = Mono.fromDirect(slow)
                     .doOnRequest(n -> Thread.currentThread().interrupt());
 
-            assertThatThrownBy(() -> BlockingCalls.awaitLease(acquire, null, true))
+            assertThatThrownBy(() -> BlockingCalls.awaitLease(acquire, null, Wait.of(Wait.ENDLESS, true)))
                     .isInstanceOf(InterruptedException.class);
             slow.assertWasCancelled();
             assertThat(store.heldBy("job")).isPresent();
