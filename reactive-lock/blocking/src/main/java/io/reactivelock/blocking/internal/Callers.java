@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
@@ -144,10 +145,7 @@ public final class Callers {
             return task;
         }
         Task running = TASK.get();
-        Map<Lease, Supplier<@Nullable Lease>> kept = TRANSACTION_LEASES.get();
-        if (kept == null) {
-            return new Task(underLeases, own(running), running == null ? Map.of() : running.nestedLeases());
-        }
+        Map<Lease, Supplier<@Nullable Lease>> kept = Objects.requireNonNullElse(TRANSACTION_LEASES.get(), Map.of());
         Map<Lease, Lease> nestedLeases = new HashMap<>(running == null ? Map.of() : running.nestedLeases());
         kept.forEach((outer, nested) -> {
             Lease lease = nested.get();
