@@ -11,7 +11,7 @@ enum Feature {
             "JtaFence",
             "TransactionalMethods$Required",
             "TransactionalMethods$RequiresNew"),
-    HIBERNATE_ORM("io/quarkus/hibernate/orm/runtime/JPAConfig", "PersistenceUnits", "ConflictMapping"),
+    HIBERNATE_ORM("io/quarkus/hibernate/orm/runtime/JPAConfig", "PersistenceUnits"),
     SQL_CLIENT("io/quarkus/reactive/datasource/ReactiveDataSource", "ReactiveDatabase"),
     HIBERNATE_REACTIVE("org/hibernate/reactive/mutiny/Mutiny", "SessionBeans", "ReactiveMergeCheck"),
     REACTIVE_TRANSACTIONAL("io/quarkus/reactive/transaction/runtime/TransactionalInterceptorRequired"),

@@ -1,12 +1,13 @@
 package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.LockException;
+import io.reactivelock.blocking.internal.hibernate.EntityConflictException;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.internal.http.GuardProblems;
 import io.reactivelock.shared.internal.framework.InvalidKeyException;
 import io.reactivelock.shared.internal.framework.LockProblem;
+import io.reactivelock.shared.internal.framework.StaleEntityException;
 import jakarta.annotation.Priority;
-import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Inject;
 import jakarta.ws.rs.Priorities;
 import jakarta.ws.rs.core.Context;
@@ -65,19 +66,23 @@ public abstract class ProblemMapper {
         }
     }
 
-    /** A bean that supplies the mapper for an optional library. */
-    interface Source {
-        Object mapper(ProblemMapper problems);
+    /** It is no {@code @Provider}, which Quarkus would also load without JPA. */
+    public record ForEntities(ProblemMapper problems) implements ExceptionMapper<EntityConflictException> {
+        @Override
+        public Response toResponse(EntityConflictException failure) {
+            return problems.respond(StaleEntityException.PROBLEM, failure);
+        }
     }
 
     @Provider
     public static class ForOptionalLibraries extends ProblemMapper implements jakarta.ws.rs.core.Feature {
-        @Inject
-        Instance<Source> sources;
+        private static final boolean HAS_ORM = Feature.present().contains(Feature.HIBERNATE_ORM);
 
         @Override
         public boolean configure(FeatureContext context) {
-            sources.forEach(source -> context.register(source.mapper(this)));
+            if (HAS_ORM) {
+                context.register(new ForEntities(this));
+            }
             return true;
         }
     }
