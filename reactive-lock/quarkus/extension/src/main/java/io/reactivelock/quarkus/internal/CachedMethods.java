@@ -187,15 +187,8 @@ final class CachedMethods {
         return methods;
     }
 
-    /** Begins with the raw type, and includes its arguments, as of {@code Instance<DataSource>}. */
     private static Stream<Class<?>> classesOf(Type type) {
-        if (type.isParameterizedType()) {
-            return Stream.concat(
-                            Stream.of(type.asParameterizedType().genericClass()),
-                            type.asParameterizedType().typeArguments().stream())
-                    .flatMap(CachedMethods::classesOf);
-        }
-        return type.isClass() ? load(type.asClass().declaration().name()).stream() : Stream.empty();
+        return LockedExtension.declarations(type).flatMap(declared -> load(declared.name()).stream());
     }
 
     /** Returns nothing for a class that Quarkus generates, such as a REST client. */

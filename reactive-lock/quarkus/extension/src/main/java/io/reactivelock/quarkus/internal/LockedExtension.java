@@ -203,6 +203,17 @@ public final class LockedExtension implements BuildCompatibleExtension {
                 .map(method -> method.declaringClass().name());
     }
 
+    /** Begins with the raw type, and includes its arguments, as of {@code Instance<DataSource>}. */
+    static Stream<ClassInfo> declarations(Type type) {
+        if (type.isParameterizedType()) {
+            return Stream.concat(
+                            Stream.of(type.asParameterizedType().genericClass()),
+                            type.asParameterizedType().typeArguments().stream())
+                    .flatMap(LockedExtension::declarations);
+        }
+        return type.isClass() ? Stream.of(type.asClass().declaration()) : Stream.empty();
+    }
+
     static Class<?> load(String name) throws ClassNotFoundException {
         return Class.forName(name, false, Thread.currentThread().getContextClassLoader());
     }

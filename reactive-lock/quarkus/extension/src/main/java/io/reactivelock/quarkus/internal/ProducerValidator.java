@@ -4,12 +4,10 @@ import static io.reactivelock.shared.internal.reflection.ForeignType.hierarchy;
 
 import jakarta.enterprise.inject.build.compatible.spi.BeanInfo;
 import jakarta.enterprise.lang.model.declarations.ClassInfo;
-import jakarta.enterprise.lang.model.types.Type;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -28,13 +26,14 @@ final class ProducerValidator {
 
     void addProducer(BeanInfo producer) {
         if (!LockedExtension.isMock(producer)) {
-            for (Type type : producer.types()) {
-                uses(producer, type).forEach(produced::add);
-                declaration(type)
-                        .ifPresent(declared -> producersByType
-                                .computeIfAbsent(declared.name(), name -> new LinkedHashSet<>())
-                                .add(producer.declaringClass().name()));
-            }
+            producer.types().stream()
+                    .flatMap(type -> LockedExtension.declarations(type).limit(1))
+                    .forEach(type -> {
+                        uses(producer, type).forEach(produced::add);
+                        producersByType
+                                .computeIfAbsent(type.name(), name -> new LinkedHashSet<>())
+                                .add(producer.declaringClass().name());
+                    });
         }
     }
 
@@ -48,10 +47,7 @@ final class ProducerValidator {
 
     void addInjectionPoints(BeanInfo bean) {
         bean.injectionPoints().stream()
-                .flatMap(point -> point.type().isParameterizedType() // such as Instance<Checkout>
-                        ? Stream.concat(
-                                Stream.of(point.type()), point.type().asParameterizedType().typeArguments().stream())
-                        : Stream.of(point.type()))
+                .flatMap(point -> LockedExtension.declarations(point.type()))
                 .flatMap(type -> uses(bean, type))
                 .forEach(injected::add);
     }
@@ -64,14 +60,8 @@ final class ProducerValidator {
                                 + " new, as " + use.user() + " does; make the class itself a bean");
     }
 
-    private static Stream<Use> uses(BeanInfo bean, Type type) {
-        return declaration(type).stream()
-                .flatMap(LockedExtension::classesWithLocks)
+    private static Stream<Use> uses(BeanInfo bean, ClassInfo type) {
+        return LockedExtension.classesWithLocks(type)
                 .map(name -> new Use(bean.declaringClass().name(), name));
-    }
-
-    private static Optional<ClassInfo> declaration(Type type) {
-        Type raw = type.isParameterizedType() ? type.asParameterizedType().genericClass() : type;
-        return raw.isClass() ? Optional.of(raw.asClass().declaration()) : Optional.empty();
     }
 }

@@ -23,13 +23,9 @@ final class SessionHooks {
         if (name.startsWith("io.quarkus.narayana.jta.")) {
             for (MethodConfig method : type.methods()) {
                 if (method.info().hasAnnotation(Produces.class)
-                        && method.info().returnType().isClass()
-                        && method.info()
-                                .returnType()
-                                .asClass()
-                                .declaration()
-                                .name()
-                                .equals(REGISTRY)) {
+                        && LockedExtension.declarations(method.info().returnType())
+                                .limit(1)
+                                .anyMatch(produced -> produced.name().equals(REGISTRY))) {
                     method.addAnnotation(TransactionSessions.Original.class);
                     wrapsRegistry = true;
                 }
