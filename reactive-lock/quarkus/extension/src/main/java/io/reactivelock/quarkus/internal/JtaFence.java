@@ -18,10 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives a lock to the JTA transaction in which it is taken, which keeps it until its end. (A23) */
 @Singleton
-class JtaFence {
-    private final TransactionSynchronizationRegistry transactions;
-    private final JdbcDatabase database;
-
+record JtaFence(TransactionSynchronizationRegistry transactions, JdbcDatabase database) {
     /** The keys of this class's transaction resources. */
     enum Key {
         LEASES,
@@ -30,15 +27,6 @@ class JtaFence {
 
     /** The key that marks a lock as older than the transaction's entities, or those entities as due for a refresh. */
     private record Covered(String lock) {}
-
-    JtaFence(TransactionSynchronizationRegistry transactions, JdbcDatabase database) {
-        this.transactions = transactions;
-        this.database = database;
-    }
-
-    JdbcDatabase database() {
-        return database;
-    }
 
     /** Returns the client of a method. One that suspends its caller's transaction releases its locks itself. */
     LockClient clientFor(LockedMethod method, LockClient locks) {

@@ -17,21 +17,11 @@ import reactor.util.Loggers;
 
 /** Prepares the guards, the client and the locked methods at startup. */
 @Singleton
-class Lifecycle {
+record Lifecycle(Settings settings, LockUsage usage, Instance<LockClient> locks) {
     /** Precedes the scheduler, which starts at priority 0. Each {@code migrate-at-start} has run by then. */
     static final int PRIORITY = -10;
 
     private static final Logger LOG = Loggers.getLogger(Locked.class);
-
-    private final Settings settings;
-    private final LockUsage usage;
-    private final Instance<LockClient> locks;
-
-    Lifecycle(Settings settings, LockUsage usage, Instance<LockClient> locks) {
-        this.settings = settings;
-        this.usage = usage;
-        this.locks = locks;
-    }
 
     void start(
             @Observes @Priority(PRIORITY) Startup event,

@@ -31,17 +31,8 @@ import org.jspecify.annotations.Nullable;
  * entities are marked once a locked method holds its locks, and otherwise at the first read under a new lease.
  */
 @Singleton
-class RequestSessions implements BlockingCall.Preparation {
-    private final Opened opened;
-    private final TransactionSessions transactions;
-    private final Settings settings;
-
-    RequestSessions(Opened opened, TransactionSessions transactions, Settings settings) {
-        this.opened = opened;
-        this.transactions = transactions;
-        this.settings = settings;
-    }
-
+record RequestSessions(Opened opened, TransactionSessions transactions, Settings settings)
+        implements BlockingCall.Preparation {
     /** Marks a method that returns a session of the current request. */
     @InterceptorBinding
     @Retention(RetentionPolicy.RUNTIME)
