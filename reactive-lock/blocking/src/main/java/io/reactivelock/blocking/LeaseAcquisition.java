@@ -30,26 +30,16 @@ import reactor.util.context.Context;
 import reactor.util.retry.Retry;
 
 /** Acquires a lease for one blocking call, and advances the fence if the client has a guard. */
-final class LeaseAcquisition {
+record LeaseAcquisition(LockClient locks, @Nullable FencingGuard guard, Wait waiting) {
     private static final Duration MAX_WAIT_TIME = Duration.ofDays(365);
     private static final Duration MAX_ROUND = MAX_WAIT_TIME.minusDays(1);
     private static final Duration MIN_BACKOFF = Duration.ofMillis(20);
     private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
 
-    private final LockClient locks;
-    private final @Nullable FencingGuard guard;
-    private final Wait wait;
-
     /** A strategy for acquiring the lease. */
     @FunctionalInterface
     interface Attempt {
         Optional<Lease> run(LeaseAcquisition acquisition, LockRequest request) throws InterruptedException;
-    }
-
-    LeaseAcquisition(LockClient locks, @Nullable FencingGuard guard, Wait wait) {
-        this.locks = locks;
-        this.guard = guard;
-        this.wait = wait;
     }
 
     /** Acquires and advances. Retries with a token above the fence if the lock store has lost its counter. (D4) */
@@ -80,14 +70,14 @@ final class LeaseAcquisition {
     private void advance(LockFence fence, Lease lease, Duration limit) throws InterruptedException {
         boolean advanced = false;
         try {
-            wait.await(fence.advance(List.of(lease))
+            waiting.await(fence.advance(List.of(lease))
                     .timeout(limit, locks.options().scheduler().orElseGet(Schedulers::parallel))
                     .retryWhen(Retry.backoff(Long.MAX_VALUE, MIN_BACKOFF)
                             .maxBackoff(MAX_BACKOFF)
                             .filter(e -> e instanceof FencingGuardException failure
                                     && failure.isTransient()
                                     && lease.isValid()
-                                    && !wait.isOver()))
+                                    && !waiting.isOver()))
                     .onErrorMap(TimeoutException.class, e -> noReply(lease, limit, e))
                     .onErrorResume(error -> {
                         Mono<Void> failed = Mono.error(GrantRetry.advanceFailed(lease, error));
@@ -142,15 +132,15 @@ final class LeaseAcquisition {
                 Optional<Lease> tried = receive(
                         request.isReentrant() ? locks.tryAcquire(request).contextWrite(own) : locks.tryAcquire(request),
                         null);
-                if (tried.isPresent() || wait.isOver()) {
+                if (tried.isPresent() || waiting.isOver()) {
                     return tried;
                 }
             } catch (LockBackendException failure) {
-                if (!failure.isTransient() || wait.isOver()) {
+                if (!failure.isTransient() || waiting.isOver()) {
                     throw failure;
                 }
             }
-            Duration remaining = wait.remaining();
+            Duration remaining = waiting.remaining();
             Optional<Lease> lease = receive(
                     locks.acquire(request.waitTime(MAX_WAIT_TIME)).contextWrite(own),
                     remaining.compareTo(MAX_ROUND) < 0 ? remaining : MAX_ROUND);
@@ -167,6 +157,6 @@ final class LeaseAcquisition {
     }
 
     private Optional<Lease> receive(Mono<Lease> acquire, @Nullable Duration limit) throws InterruptedException {
-        return BlockingCalls.awaitLease(acquire, limit, wait);
+        return BlockingCalls.awaitLease(acquire, limit, waiting);
     }
 }

@@ -15,24 +15,11 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** One request to the web page, and its response. */
-final class PageExchange {
+record PageExchange(
+        Context context, LockPage page, HttpServerRequest request, HttpServerResponse response, PageViewer viewer) {
     private static final Logger LOG = Loggers.getLogger(VertxLockPage.class);
     private static final int TOO_LARGE = 413;
     private static final int SERVER_ERROR = 500;
-
-    private final Context context;
-    private final LockPage page;
-    private final HttpServerRequest request;
-    private final HttpServerResponse response;
-    private final PageViewer viewer;
-
-    PageExchange(Context context, LockPage page, HttpServerRequest request, PageViewer viewer) {
-        this.context = context;
-        this.page = page;
-        this.request = request;
-        this.response = request.response();
-        this.viewer = viewer;
-    }
 
     void start(@Nullable Buffer body) {
         if (body != null) {

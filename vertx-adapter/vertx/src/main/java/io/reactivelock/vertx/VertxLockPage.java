@@ -79,6 +79,6 @@ public final class VertxLockPage implements Handler<HttpServerRequest> {
     public void handle(HttpServerRequest request, PageViewer viewer, @Nullable Buffer body) {
         Objects.requireNonNull(request, "request");
         Objects.requireNonNull(viewer, "viewer");
-        new PageExchange(vertx.getOrCreateContext(), page, request, viewer).start(body);
+        new PageExchange(vertx.getOrCreateContext(), page, request, request.response(), viewer).start(body);
     }
 }

@@ -14,16 +14,10 @@ import reactor.util.Loggers;
  * Gives each checkout of a pool a fenced connection. JTA commits below any wrapper of the pool, so that connection takes
  * the place of the driver's inside Agroal, until the checkout ends.
  */
-final class AgroalFence implements AgroalPoolInterceptor, AgroalConnections.Fence {
-    private final Wrapper wrapper;
-
+record AgroalFence(Wrapper wrapper) implements AgroalPoolInterceptor, AgroalConnections.Fence {
     /** Wraps the connection of one checkout. */
     interface Wrapper {
         Connection wrap(Connection checkout) throws SQLException;
-    }
-
-    private AgroalFence(Wrapper wrapper) {
-        this.wrapper = wrapper;
     }
 
     static void install(AgroalDataSource pool, Wrapper wrapper) {

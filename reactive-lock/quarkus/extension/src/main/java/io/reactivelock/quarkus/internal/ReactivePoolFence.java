@@ -25,20 +25,14 @@ import org.jspecify.annotations.Nullable;
  * sessions. Under a fenced {@code Uni}, the guard's pool uses the {@link JoinedTransaction}, and any other pool rejects
  * writes, and waits if it leads to a replica. Elsewhere, calls pass unchanged.
  */
-final class ReactivePoolFence implements InvocationHandler {
-    private final Datasource<Pool> datasource;
-    private final Pool pool;
-    private final ReactiveReplica replica;
-
+record ReactivePoolFence(Datasource<Pool> datasource, Pool pool, ReactiveReplica replica) implements InvocationHandler {
     /** Builds a query on a client. */
     private interface Recipe {
         Object on(SqlClient client) throws Throwable;
     }
 
     private ReactivePoolFence(Datasource<Pool> datasource, Pool pool, FencingGuardOptions options) {
-        this.datasource = datasource;
-        this.pool = pool;
-        this.replica = new ReactiveReplica(datasource.names().getFirst(), pool, options);
+        this(datasource, pool, new ReactiveReplica(datasource.names().getFirst(), pool, options));
     }
 
     static void install(Datasource<Pool> datasource, FencingGuardOptions options) {
