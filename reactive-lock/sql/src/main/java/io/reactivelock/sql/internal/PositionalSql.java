@@ -13,22 +13,17 @@ import org.jspecify.annotations.Nullable;
  */
 public record PositionalSql(String text, List<Integer> indexes) {
     private static final Pattern NUMBERED = Pattern.compile("\\$(\\d++)");
-    private static final TextCache<PositionalSql> CACHE = new TextCache<>(text -> of(text, Integer.MAX_VALUE));
+    private static final TextCache<PositionalSql> CACHE = new TextCache<>(PositionalSql::convert);
 
     /** Converts the library's own SQL, which has no such text in a literal or a comment. */
     public static PositionalSql of(String numbered) {
         return CACHE.of(numbered);
     }
 
-    /** Converts SQL that contains a user's statement, given the number of its values. */
-    public static PositionalSql of(String numbered, int values) {
+    private static PositionalSql convert(String numbered) {
         List<Integer> indexes = new ArrayList<>();
         String text = NUMBERED.matcher(numbered).replaceAll(parameter -> {
-            int number = Integer.parseInt(parameter.group(1));
-            if (number > values) {
-                return "$0"; // keeps the matched text, which must be part of a literal or a comment
-            }
-            indexes.add(number - 1);
+            indexes.add(Integer.parseInt(parameter.group(1)) - 1);
             return "?";
         });
         return new PositionalSql(text, List.copyOf(indexes));
