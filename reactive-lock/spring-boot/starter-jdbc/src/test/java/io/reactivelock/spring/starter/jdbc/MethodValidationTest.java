@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.LockUse;
 import jakarta.validation.ConstraintViolationException;
 import jakarta.validation.constraints.NotNull;
 import jakarta.validation.constraints.Positive;
@@ -29,6 +30,23 @@ class MethodValidationTest {
         @Locked("item:#{#sku}")
         public Mono<String> reserve(@Size(max = 20) String sku) {
             return Mono.just(sku);
+        }
+    }
+
+    @Validated
+    static class ReactiveCheckout {
+        @Locked("item:#{#sku}")
+        public Mono<String> reserve(@Size(max = 20) String sku) {
+            return Mono.just(sku);
+        }
+    }
+
+    @Test
+    void aValidatedReactiveMethodNeedsNoChecksForBlockingLocks() {
+        try (var context = new SpringApplicationBuilder(Application.class, ReactiveCheckout.class)
+                .run("--reactive-lock.store=memory")) {
+            assertThat(LockUse.ofLocks(context.getBeanFactory())).isTrue();
+            assertThat(LockUse.ofBlockingLocks(context.getBeanFactory())).isFalse();
         }
     }
 
