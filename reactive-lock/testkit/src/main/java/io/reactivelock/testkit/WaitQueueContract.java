@@ -55,19 +55,32 @@ public interface WaitQueueContract extends LockBackendContract {
     }
 
     @Test
-    @DisplayName("tryAcquire neither joins nor overtakes the queue")
+    @DisplayName("tryAcquire never joins the queue")
     default void doesNotQueueAnAttempt() {
         Contender holder = new Contender(this);
         holder.enter();
         Contender trying = holder.rival();
         trying.attempt();
+        Holder waiter = holder.rival().lineUp().holder();
+
+        try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
+            assertThat(holder.release()).isTrue();
+            turns.await(waiter);
+            assertThat(turns.seenOf(trying.holder(), waiter)).containsExactly(waiter);
+        }
+    }
+
+    @Test
+    @DisplayName("tryAcquire never overtakes the queue")
+    default void doesNotLetAnAttemptOvertakeTheQueue() {
+        Contender holder = new Contender(this);
+        holder.enter();
         Contender waiter = holder.rival().lineUp();
 
         try (TurnRecorder turns = new TurnRecorder(queue(), time())) {
             assertThat(holder.release()).isTrue();
             holder.rival().assertBusy();
             turns.await(waiter.holder());
-            assertThat(turns.seenOf(trying.holder(), waiter.holder())).containsExactly(waiter.holder());
             waiter.enter();
         }
     }
