@@ -25,19 +25,23 @@ import org.springframework.util.StringUtils;
  * An expression that computes resource names. It can only read properties and call methods of the given objects.
  *
  * @param text the annotation's text, for messages
- * @param parts the literals and expressions of a template, in order, or else the single expression
- * @param fallbacks maps each variable of a template to the property that is read if no argument has that name
+ * @param value computes one or more names
  * @param method the annotated method, for messages
  */
-record ResourceExpression(String text, List<Expression> parts, Map<String, Expression> fallbacks, String method) {
+record ResourceExpression(String text, Value value, String method) {
     private static final ExpressionParser PARSER = new SpelExpressionParser();
-    private static final Pattern VARIABLE = Pattern.compile("#(\\w+)");
-    private static final Set<String> BUILT_IN_VARIABLES = Set.of("root", "this");
+
+    /** A parsed expression or template. */
+    @FunctionalInterface
+    interface Value {
+        @Nullable
+        Object of(SimpleEvaluationContext context, Object root);
+    }
 
     /** Parses an expression, such as {@code 'item:' + sku}, or else a template, such as {@code item:#{#sku}}. */
     static ResourceExpression parse(String text, String method) {
         try {
-            return expressionOrTemplate(text, method);
+            return new ResourceExpression(StringUtils.truncate(text, 200), value(text), method);
         } catch (ParseException | IllegalArgumentException e) {
             throw new IllegalStateException(
                     "@Fenced on " + method + ": \"" + StringUtils.truncate(text, 200) + "\" is not a valid expression: "
@@ -47,30 +51,16 @@ record ResourceExpression(String text, List<Expression> parts, Map<String, Expre
         }
     }
 
-    private static ResourceExpression expressionOrTemplate(String text, String method) {
-        String quoted = StringUtils.truncate(text, 200);
+    private static Value value(String text) {
         try {
-            return new ResourceExpression(quoted, List.of(PARSER.parseExpression(text)), Map.of(), method);
+            Expression expression = PARSER.parseExpression(text);
+            return expression::getValue;
         } catch (ParseException e) {
             if (text.contains("#{")) {
-                return new ResourceExpression(quoted, partsOf(text), fallbacksOf(text), method);
+                return Template.parse(text);
             }
             throw e;
         }
-    }
-
-    private static List<Expression> partsOf(String template) {
-        Expression whole = PARSER.parseExpression(template, ParserContext.TEMPLATE_EXPRESSION);
-        return whole instanceof CompositeStringExpression several ? List.of(several.getExpressions()) : List.of(whole);
-    }
-
-    private static Map<String, Expression> fallbacksOf(String template) {
-        return VARIABLE.matcher(template)
-                .results()
-                .map(match -> match.group(1))
-                .filter(name -> !BUILT_IN_VARIABLES.contains(name))
-                .distinct()
-                .collect(Collectors.toMap(name -> name, PARSER::parseExpression));
     }
 
     Collection<String> names(Object root, Map<String, @Nullable Object> variables) {
@@ -83,7 +73,7 @@ record ResourceExpression(String text, List<Expression> parts, Map<String, Expre
                 .build();
         variables.forEach(context::setVariable);
         try {
-            return evaluate(context, root);
+            return names(value.of(context, root));
         } catch (EvaluationException e) {
             throw new IllegalStateException(
                     "@Fenced on " + method + ": \"" + text + "\" cannot be evaluated: "
@@ -94,39 +84,78 @@ record ResourceExpression(String text, List<Expression> parts, Map<String, Expre
         }
     }
 
-    private List<String> evaluate(SimpleEvaluationContext context, Object root) {
-        fallbacks.forEach((name, property) -> {
-            if (context.lookupVariable(name) == null) {
-                context.setVariable(name, property.getValue(context, root));
-            }
-        });
-        Object only = parts.size() == 1 ? parts.getFirst().getValue(context, root) : null;
-        return switch (only) {
-            case String name -> List.of(name);
-            case Collection<?> several -> several.stream().map(this::name).toList();
-            case Object[] several -> Arrays.stream(several).map(this::name).toList();
-            case null, default -> List.of(joined(context, root));
-        };
+    private Collection<String> names(@Nullable Object value) {
+        if (value instanceof String name) {
+            return List.of(name);
+        }
+        Collection<?> several = value instanceof Object[] array
+                ? Arrays.asList(array)
+                : value instanceof Collection<?> collection ? collection : null;
+        if (several == null) {
+            throw invalidResult(value);
+        }
+        return several.stream().map(this::name).toList();
     }
 
-    private String name(@Nullable Object element) {
-        if (element instanceof String name) {
+    private String name(@Nullable Object value) {
+        if (value instanceof String name) {
             return name;
         }
-        throw new IllegalStateException(
-                "@Fenced on " + method + ": \"" + text + "\" must return a String or a collection of Strings, but was "
-                        + (element == null ? null : element.getClass().getName()));
+        throw invalidResult(value);
     }
 
-    private String joined(SimpleEvaluationContext context, Object root) {
-        StringBuilder name = new StringBuilder();
-        for (Expression part : parts) {
-            String value = part.getValue(context, root, String.class);
-            if (value == null) {
-                throw new EvaluationException("#{" + part.getExpressionString() + "} is null");
-            }
-            name.append(value);
+    private IllegalStateException invalidResult(@Nullable Object value) {
+        return new IllegalStateException(
+                "@Fenced on " + method + ": \"" + text + "\" must return a String or a collection of Strings, but was "
+                        + (value == null ? null : value.getClass().getName()));
+    }
+
+    /**
+     * A resource name template, with the syntax of a lock name.
+     *
+     * @param parts the literals and expressions, in order
+     * @param variables maps each variable to the property that is read if no argument has that name
+     */
+    private record Template(List<Expression> parts, Map<String, Expression> variables) implements Value {
+        private static final Pattern VARIABLE = Pattern.compile("#(\\w+)");
+        private static final Set<String> BUILT_IN_VARIABLES = Set.of("root", "this");
+
+        static Template parse(String text) {
+            Expression whole = PARSER.parseExpression(text, ParserContext.TEMPLATE_EXPRESSION);
+            Map<String, Expression> variables = VARIABLE.matcher(text)
+                    .results()
+                    .map(match -> match.group(1))
+                    .filter(name -> !BUILT_IN_VARIABLES.contains(name))
+                    .distinct()
+                    .collect(Collectors.toMap(name -> name, PARSER::parseExpression));
+            return new Template(
+                    whole instanceof CompositeStringExpression composite
+                            ? Arrays.asList(composite.getExpressions())
+                            : List.of(whole),
+                    variables);
         }
-        return name.toString();
+
+        @Override
+        public @Nullable Object of(SimpleEvaluationContext context, Object root) {
+            variables.forEach((name, property) -> {
+                if (context.lookupVariable(name) == null) {
+                    context.setVariable(name, property.getValue(context, root));
+                }
+            });
+            Object only = parts.size() == 1 ? parts.get(0).getValue(context, root) : null;
+            return only instanceof Collection || only instanceof Object[] ? only : joined(context, root);
+        }
+
+        private String joined(SimpleEvaluationContext context, Object root) {
+            StringBuilder name = new StringBuilder();
+            for (Expression part : parts) {
+                String value = part.getValue(context, root, String.class);
+                if (value == null) {
+                    throw new EvaluationException("#{" + part.getExpressionString() + "} is null");
+                }
+                name.append(value);
+            }
+            return name.toString();
+        }
     }
 }
