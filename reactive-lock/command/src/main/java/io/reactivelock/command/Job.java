@@ -9,6 +9,7 @@ import io.reactivelock.command.process.Inbox;
 import io.reactivelock.command.store.FirstReplyWait;
 import io.reactivelock.command.terminal.ExitCode;
 import io.reactivelock.command.terminal.Terminal;
+import io.reactivelock.command.terminal.TimeText;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
@@ -16,11 +17,9 @@ import io.reactivelock.fencing.internal.locking.GrantRetry;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.LockReporter;
 import io.reactivelock.shared.internal.Standby;
-import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.ListedLock;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -128,7 +127,7 @@ final class Job {
         long start = System.nanoTime();
         inbox.await(holders()).ifPresent(terminal::say);
         Optional<Lease> lease = awaitGrant(request, tryOnce);
-        String waited = Texts.duration(Duration.ofMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)));
+        String waited = TimeText.of(Duration.ofNanos(System.nanoTime() - start));
         lease.ifPresent(
                 got -> terminal.say("got " + lock + " with token " + got.token().value() + " after " + waited));
         return lease;

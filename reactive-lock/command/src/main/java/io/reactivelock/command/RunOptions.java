@@ -4,7 +4,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.command.process.Program;
 import io.reactivelock.command.terminal.CommandFailure;
 import io.reactivelock.command.terminal.ExitCode;
-import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.command.terminal.TimeText;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -105,11 +105,11 @@ record RunOptions(
                 .or(() -> keep.filter(time -> time.compareTo(DEFAULT_LEASE) > 0))
                 .orElse(DEFAULT_LEASE);
         if (lease.compareTo(SHORTEST_LEASE) < 0) {
-            throw CommandFailure.usage("--lease must be at least 2s, but was " + Texts.duration(lease));
+            throw CommandFailure.usage("--lease must be at least 2s, but was " + TimeText.of(lease));
         }
         if (keep.isPresent() && keep.get().compareTo(lease) > 0) {
-            throw CommandFailure.usage("--keep must be at most --lease (" + Texts.duration(lease) + "), but was "
-                    + Texts.duration(keep.get()));
+            throw CommandFailure.usage(
+                    "--keep must be at most --lease (" + TimeText.of(lease) + "), but was " + TimeText.of(keep.get()));
         }
         LockRequest leased = request.leaseTime(lease);
         return keep.map(leased::holdAtLeast).orElse(leased);
@@ -119,8 +119,8 @@ record RunOptions(
         Duration third = lease.dividedBy(3);
         Duration grace = arguments.duration(GRACE).orElse(third.compareTo(DEFAULT_GRACE) < 0 ? third : DEFAULT_GRACE);
         if (grace.compareTo(lease.dividedBy(2)) > 0) {
-            throw CommandFailure.usage("--grace must be at most half of --lease (" + Texts.duration(lease)
-                    + "), but was " + Texts.duration(grace));
+            throw CommandFailure.usage("--grace must be at most half of --lease (" + TimeText.of(lease) + "), but was "
+                    + TimeText.of(grace));
         }
         return grace;
     }

@@ -11,7 +11,7 @@ import io.reactivelock.command.process.Watchdog;
 import io.reactivelock.command.terminal.CommandFailure;
 import io.reactivelock.command.terminal.ExitCode;
 import io.reactivelock.command.terminal.Terminal;
-import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.command.terminal.TimeText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -187,7 +187,7 @@ final class SupervisedRun {
         Duration max = options.max();
         if (max != null && System.nanoTime() - started >= max.toNanos()) {
             timedOut = true;
-            terminal.say("the program has run for " + Texts.duration(max) + "; ending it");
+            terminal.say("the program has run for " + TimeText.of(max) + "; ending it");
         }
         return !timedOut;
     }

@@ -10,6 +10,7 @@ import io.reactivelock.command.store.RedisDriver;
 import io.reactivelock.command.store.SqlDriver;
 import io.reactivelock.command.store.StoreKind;
 import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.TimeText;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -165,7 +166,7 @@ class FuzzTest {
     void readsWrittenArgumentsBackEqual() {
         for (int round = 0; round < ROUNDS; round++) {
             Duration wait = Duration.ofMillis(1 + random.nextInt(999_999_999));
-            String time = wait.toMillis() + "ms";
+            String time = TimeText.of(wait);
             List<String> program = Stream.concat(
                             Stream.of("true"),
                             Stream.generate(() -> random.nextBoolean() ? text() : any(WORDS))

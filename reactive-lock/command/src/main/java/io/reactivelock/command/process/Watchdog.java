@@ -2,8 +2,8 @@ package io.reactivelock.command.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.command.terminal.TimeText;
 import io.reactivelock.shared.internal.Resources;
-import io.reactivelock.shared.internal.Texts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -140,7 +140,7 @@ public final class Watchdog implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the run was interrupted");
         }
-        throw new IOException("the watchdog did not reply within " + Texts.duration(replyTime));
+        throw new IOException("the watchdog did not reply within " + TimeText.of(replyTime));
     }
 
     private void send(String request) throws IOException {

@@ -1,8 +1,8 @@
 package io.reactivelock.command.store;
 
 import io.reactivelock.LockBackendException;
+import io.reactivelock.command.terminal.TimeText;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -34,7 +34,7 @@ public record FirstReplyWait(
     public Mono<Void> await(Mono<Void> call) {
         AtomicReference<@Nullable Throwable> last = new AtomicReference<>();
         AtomicLong start = new AtomicLong();
-        String message = "the " + server + " did not reply within " + Texts.duration(time);
+        String message = "the " + server + " did not reply within " + TimeText.of(time);
         return call.doFirst(() -> start.set(System.nanoTime()))
                 .doOnError(last::set)
                 .retryWhen(Retry.indefinitely()
