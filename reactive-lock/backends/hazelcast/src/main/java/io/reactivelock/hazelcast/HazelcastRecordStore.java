@@ -13,9 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -28,17 +27,16 @@ final class HazelcastRecordStore implements RecordStore {
     private final Duration timeout;
     private volatile boolean enabled;
 
-    /**
-     * Caches the most recently used references, because getting a reference blocks. Retries share that call, which
-     * outlasts the timeout if the majority is lost.
-     */
-    private final Map<String, CompletableFuture<IAtomicReference<Object>>> references =
+    /** Retries share the blocking call for their name, which outlasts the timeout if the majority is lost. */
+    private final Map<String, CompletableFuture<IAtomicReference<Object>>> opening = new ConcurrentHashMap<>();
+
+    /** Caches the most recently used references, because getting a reference blocks. */
+    private final Map<String, IAtomicReference<Object>> references =
             Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true) {
                 private static final long serialVersionUID = 1L;
 
                 @Override
-                protected boolean removeEldestEntry(
-                        Map.Entry<String, CompletableFuture<IAtomicReference<Object>>> eldest) {
+                protected boolean removeEldestEntry(Map.Entry<String, IAtomicReference<Object>> eldest) {
                     return size() > MOST_REFERENCES;
                 }
             });
@@ -65,20 +63,23 @@ final class HazelcastRecordStore implements RecordStore {
     }
 
     private <T> Mono<T> call(String name, Function<IAtomicReference<Object>, CompletionStage<T>> operation) {
-        return Mono.defer(() -> outcome(references.compute(name, this::knownOrOpened)))
+        return Mono.defer(() -> {
+                    IAtomicReference<Object> known = references.get(name);
+                    return known == null ? opened(name) : Mono.just(known);
+                })
                 .flatMap(reference -> outcome(operation.apply(reference)))
                 .doOnError(e -> references.remove(name)) // the CP group may have been recreated
                 .onErrorMap(e -> HazelcastErrors.of(name, e))
                 .timeout(timeout, Mono.error(() -> HazelcastErrors.unanswered(name, timeout)));
     }
 
-    /** A cancel does not interrupt the thread, because Hazelcast would fail other calls on it. */
-    private CompletableFuture<IAtomicReference<Object>> knownOrOpened(
-            String name, @Nullable CompletableFuture<IAtomicReference<Object>> known) {
-        Executor threads = task -> Schedulers.boundedElastic().schedule(task);
-        return known == null || known.isCompletedExceptionally()
-                ? CompletableFuture.supplyAsync(() -> open(name), threads)
-                : known;
+    /** Opens the reference. A cancel does not interrupt the thread, because Hazelcast would fail other calls on it. */
+    private Mono<IAtomicReference<Object>> opened(String name) {
+        CompletableFuture<IAtomicReference<Object>> call = opening.computeIfAbsent(
+                name,
+                key -> CompletableFuture.supplyAsync(
+                        () -> open(name), task -> Schedulers.boundedElastic().schedule(task)));
+        return outcome(call.whenComplete((reference, error) -> opening.remove(name, call)));
     }
 
     /** Carries a failure as a value. Reactor would log each failure that arrives after its request has timed out. */
@@ -97,6 +98,9 @@ final class HazelcastRecordStore implements RecordStore {
             enabled = true;
         }
         // encoded, because Hazelcast trims spaces and reads the text after an @ as the group
-        return subsystem.getAtomicReference(URLEncoder.encode(name, StandardCharsets.UTF_8) + GROUP);
+        IAtomicReference<Object> reference =
+                subsystem.getAtomicReference(URLEncoder.encode(name, StandardCharsets.UTF_8) + GROUP);
+        references.put(name, reference);
+        return reference;
     }
 }
