@@ -41,8 +41,8 @@ import java.lang.annotation.Target;
  * <p>Reactor and Kotlin coroutine repositories are supported. Types of RxJava and other libraries carry no Reactor
  * Context, so a write method that returns one always fails with {@link UnfencedWriteException}.
  *
- * <p>The application fails to start if the repository is not an R2DBC repository, a write method is not reactive, or an
- * expression cannot be parsed.
+ * <p>The application fails to start if the repository is not an R2DBC repository, a write method is not reactive or
+ * returns a future, or an expression cannot be parsed.
  */
 @Documented
 @Inherited
