@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Permits;
+import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.io.BufferedReader;
@@ -25,6 +26,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+import reactor.test.publisher.PublisherProbe;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("The page's server")
 class LockPageServerTest {
@@ -119,6 +123,31 @@ class LockPageServerTest {
 
         assertThat(new String(idle.getInputStream().readAllBytes(), UTF_8)).doesNotContain("error");
         eventually(() -> assertThat(threadsSince(before)).isEmpty());
+    }
+
+    @Test
+    @DisplayName("cancels a running look-up when it closes")
+    void cancelsALookUpOnClose() throws IOException {
+        PublisherProbe<FencingToken> fence = PublisherProbe.of(Mono.never());
+        FencingGuard silent = new FencingGuard() {
+            @Override
+            public Mono<Void> advance(String resource, FencingToken token) {
+                return Mono.error(new AssertionError("a look-up advances no fence"));
+            }
+
+            @Override
+            public Mono<FencingToken> highestToken(String resource) {
+                return fence.mono();
+            }
+        };
+        LockOperations timeless = LockOperations.create(backend).guard(silent).scheduler(VirtualTimeScheduler.create());
+        server = new LockPageServer(LockPage.create(timeless, "memory"), LOOPBACK, null, List.of(), Duration.ofDays(1));
+        send("GET /?view=lock&name=job HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        eventually(fence::assertWasSubscribed);
+
+        server.close();
+
+        eventually(fence::assertWasCancelled);
     }
 
     /** Returns the new dispatcher and timers of the JDK's server. */
