@@ -52,7 +52,7 @@ class SynchronousWorkTest {
 
     @Test
     void inAnAnnotatedJob() {
-        ScheduledJob.Host host = new ScheduledJob.Host("", "pod", () -> false, e -> false);
+        ScheduledJob.Host host = new ScheduledJob.Host("", "pod", () -> false);
         ScheduledJob schedule =
                 ScheduledJob.annotated(locks, REQUEST, new FixedPeriods(Duration.ofHours(1)), host, 1, false);
         TestLogger log = new TestLogger();

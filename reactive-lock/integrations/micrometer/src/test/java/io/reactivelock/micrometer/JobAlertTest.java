@@ -168,7 +168,7 @@ class JobAlertTest {
                     .every(HOUR, lease -> work)
                     .subscribe();
         } else {
-            ScheduledJob.Host host = new ScheduledJob.Host("", pod.name(), () -> false, failure -> false);
+            ScheduledJob.Host host = new ScheduledJob.Host("", pod.name(), () -> false);
             ScheduledJob.annotated(locks, REQUEST, new FixedPeriods(HOUR), host, 1, false)
                     .register();
         }

@@ -2,6 +2,8 @@ package io.reactivelock.recipes.internal;
 
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -105,7 +107,8 @@ final class Retries {
         }
     }
 
-    private boolean isTransient(Throwable failure) {
-        return Notes.isTransient(failure) || job.host.isTransient().test(failure);
+    /** A guard can only have failed in an advance, which is safe to repeat even if its outcome is unknown. */
+    private static boolean isTransient(Throwable failure) {
+        return Notes.isTransient(failure) || (failure instanceof FencingGuardException e && e.kind() != Kind.PERMANENT);
     }
 }

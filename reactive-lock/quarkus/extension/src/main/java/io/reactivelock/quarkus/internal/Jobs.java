@@ -4,7 +4,6 @@ import io.quarkus.runtime.configuration.DurationConverter;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
-import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.recipes.internal.ExtraTriggers;
 import io.reactivelock.recipes.internal.JobMethod;
@@ -78,11 +77,7 @@ class Jobs {
                     + " choose one from docs/stores/README.md");
         }
         return new ScheduledJob.Host(
-                settings.get("quarkus.application.name", ""),
-                settings.instance(),
-                () -> isClosing,
-                failure ->
-                        failure instanceof FencingGuardException e && e.kind() != FencingGuardException.Kind.PERMANENT);
+                settings.get("quarkus.application.name", ""), settings.instance(), () -> isClosing);
     }
 
     /** Follows the scheduler, the application's observers and the schemas. A paused job catches up when it resumes. */

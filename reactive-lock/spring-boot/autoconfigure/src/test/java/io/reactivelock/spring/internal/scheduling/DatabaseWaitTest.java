@@ -69,7 +69,7 @@ class DatabaseWaitTest {
     /** Runs work that asks for a connection at once, and gets none within the pool's timeout. */
     private void run(LockRequest request, Mono<Void> advance, int poolSeconds) {
         LockClient locks = LockClient.create(InMemoryLockBackend.create(time), options);
-        ScheduledJob.Host host = new ScheduledJob.Host("", "pod", () -> false, FencingGuardException.class::isInstance);
+        ScheduledJob.Host host = new ScheduledJob.Host("", "pod", () -> false);
         DatabaseWait.Factory waits = new DatabaseWait.Factory(request, time, closing);
         ScheduledJob.annotated(locks, request, new FixedPeriods(Duration.ofHours(1)), host, 1, false)
                 .run(trigger -> locks.tryWithLock(request, lease -> {
