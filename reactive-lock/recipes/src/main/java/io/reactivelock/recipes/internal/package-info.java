@@ -47,7 +47,7 @@
  *   <li>Most fenced methods, including all of Quarkus's, advance before the claim. A failed advance is a failed
  *       attempt: the trigger releases the lock, leaves the period unclaimed, and retries as above.
  *   <li>Spring's blocking methods on JDBC are fenced by default, even if they send no SQL, so a failed advance must not
- *       hold them back. The trigger claims the period and runs. If the work then gets no connection, Spring's
+ *       hold them back. The trigger claims the period and runs. If the work then gets no connection,
  *       {@code DatabaseWait} waits for the rest of the same time, but keeps the lock and the thread. If the database
  *       stays down, the run fails, and its period is used up.
  *   <li>{@code LockedJob} and unfenced methods have no advance. Their work starts on time, and must retry by itself.

@@ -7,8 +7,7 @@
  * job that must catch up or has a further attempt. A method with {@code period} gets a {@code PeriodicJob} for each call.
  *
  * <p>The tour of {@code io.reactivelock.recipes.internal} explains what a trigger does in an outage. Blocking methods
- * need two additions here. {@code JobRetries} frees the scheduler's thread while the lock store is down.
- * {@code DatabaseWait} lets running work wait for a connection while the database is down, and keeps the thread.
+ * need one addition here: {@code JobRetries} frees the scheduler's thread while the lock store is down.
  *
  * <p>{@code GracefulLifecycle} lets running calls finish at shutdown, for both jobs and leaders.
  */

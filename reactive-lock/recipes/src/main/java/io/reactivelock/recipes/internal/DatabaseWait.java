@@ -1,9 +1,8 @@
-package io.reactivelock.spring.internal.scheduling;
+package io.reactivelock.recipes.internal;
+
+import static io.reactivelock.recipes.internal.ScheduledJob.LOG;
 
 import io.reactivelock.Lease;
-import io.reactivelock.LockRequest;
-import io.reactivelock.recipes.LockedJob;
-import io.reactivelock.recipes.internal.JobTrigger;
 import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.shared.internal.tokens.RefusedGrantException;
 import java.time.Duration;
@@ -12,9 +11,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Scheduler;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
  * Lets one run of a blocking job on JDBC outlast an outage of its database, without holding back a job that sends no
@@ -31,12 +27,10 @@ import reactor.util.Loggers;
  * the maximum hold time, which leaves the rest to the work. Earlier work and the pool's own timeout count against it.
  */
 public final class DatabaseWait {
-    private static final Logger LOG = Loggers.getLogger(LockedJob.class);
     private static final Duration FIRST_TIMEOUT = Duration.ofSeconds(2);
 
-    private final String job;
+    private final ScheduledJob job;
     private final @Nullable Duration maxHold;
-    private final Scheduler clock;
     private final Mono<Void> closing;
     private final JobTrigger trigger;
     private final Lease lease;
@@ -46,22 +40,13 @@ public final class DatabaseWait {
     private volatile boolean isPostponed;
 
     /**
-     * Creates the waits of one job.
-     *
+     * @param advance raises the fence to the lease's token on each subscription
      * @param closing completes when the application begins to shut down
      */
-    public record Factory(LockRequest request, Scheduler clock, Mono<Void> closing) {
-        /** Creates the wait of one run, whose {@code advance} raises the fence to its token on each subscription. */
-        public DatabaseWait forRun(JobTrigger trigger, Lease lease, Mono<Void> advance) {
-            return new DatabaseWait(this, trigger, lease, advance);
-        }
-    }
-
-    private DatabaseWait(Factory factory, JobTrigger trigger, Lease lease, Mono<Void> advance) {
-        this.job = "Job '" + factory.request().name() + "'";
-        this.maxHold = factory.request().maxHold().orElse(null);
-        this.clock = factory.clock();
-        this.closing = factory.closing();
+    public DatabaseWait(JobTrigger trigger, Lease lease, Mono<Void> advance, Mono<Void> closing) {
+        this.job = trigger.job;
+        this.maxHold = job.request.maxHold().orElse(null);
+        this.closing = closing;
         this.trigger = trigger;
         this.lease = lease;
         this.advance = advance;
@@ -70,12 +55,12 @@ public final class DatabaseWait {
     /** Returns the first step, which is the preparation of the trigger's claim. */
     public Mono<Void> tryAdvance() {
         return Mono.defer(() -> {
-            startedNanos = clock.now(TimeUnit.NANOSECONDS);
+            startedNanos = job.clock.now(TimeUnit.NANOSECONDS);
             Mono<Void> postpone = Mono.fromRunnable(() -> isPostponed = true);
             if (!canAffordFirstTimeout()) {
                 return postpone;
             }
-            return advance.timeout(FIRST_TIMEOUT, clock)
+            return advance.timeout(FIRST_TIMEOUT, job.clock)
                     .onErrorResume(e -> !(e instanceof RefusedGrantException), e -> {
                         LOG.debug(job + " leaves the advance of its fence to its first use of the database", e);
                         return postpone;
@@ -98,26 +83,27 @@ public final class DatabaseWait {
 
     /** In an outage, work without SQL starts that much later, which is too much for a short period or hold time. */
     private boolean canAffordFirstTimeout() {
-        return trigger.remainingTime().compareTo(FIRST_TIMEOUT.multipliedBy(2)) >= 0
+        return trigger.window.remaining().compareTo(FIRST_TIMEOUT.multipliedBy(2)) >= 0
                 && (maxHold == null || maxHold.compareTo(FIRST_TIMEOUT.multipliedBy(10)) >= 0);
     }
 
     private Mono<Boolean> repeatAdvance(Duration limit) {
         LOG.warn(job + " got no connection, and waits for its database for up to " + Texts.duration(limit));
-        return trigger.retry(() -> lease.failIfLost().then(advance))
+        return trigger.retries
+                .retryInWork(() -> lease.failIfLost().then(advance))
                 .thenReturn(true)
                 .timeout(closing, Mono.error(() -> new CancellationException("the application is shutting down")))
-                .timeout(limit, clock)
+                .timeout(limit, job.clock)
                 .doOnError(e -> LOG.warn(job + " has stopped waiting for its database: " + e))
                 .onErrorReturn(false);
     }
 
     private Duration timeLeft() {
-        Duration forRetries = trigger.remainingTime();
+        Duration forRetries = trigger.window.remaining();
         if (maxHold == null) {
             return forRetries;
         }
-        Duration ofHold = maxHold.dividedBy(2).minusNanos(clock.now(TimeUnit.NANOSECONDS) - startedNanos);
-        return ofHold.compareTo(forRetries) < 0 ? ofHold : forRetries;
+        Duration ofHold = maxHold.dividedBy(2).minusNanos(job.clock.now(TimeUnit.NANOSECONDS) - startedNanos);
+        return RetryWindow.min(ofHold, forRetries);
     }
 }

@@ -1,4 +1,4 @@
-package io.reactivelock.spring.internal.scheduling;
+package io.reactivelock.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.recipes.internal.DatabaseWait;
 import io.reactivelock.recipes.internal.FixedPeriods;
 import io.reactivelock.recipes.internal.ScheduledJob;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -70,10 +71,9 @@ class DatabaseWaitTest {
     private void run(LockRequest request, Mono<Void> advance, int poolSeconds) {
         LockClient locks = LockClient.create(InMemoryLockBackend.create(time), options);
         ScheduledJob.Host host = new ScheduledJob.Host("", "pod", () -> false);
-        DatabaseWait.Factory waits = new DatabaseWait.Factory(request, time, closing);
         ScheduledJob.annotated(locks, request, new FixedPeriods(Duration.ofHours(1)), host, 1, false)
                 .run(trigger -> locks.tryWithLock(request, lease -> {
-                    DatabaseWait wait = waits.forRun(trigger, lease, advance);
+                    DatabaseWait wait = new DatabaseWait(trigger, lease, advance, closing);
                     return trigger.claim(lease, wait.tryAdvance())
                             .doOnNext(isClaimed -> record("starts"))
                             .then(Mono.delay(Duration.ofSeconds(poolSeconds), time))
