@@ -1,6 +1,5 @@
 package io.reactivelock.recipes.internal;
 
-import io.reactivelock.LockClient;
 import io.reactivelock.LockObserver;
 import io.reactivelock.LockObserver.JobOutcome;
 import io.reactivelock.LockRequest;
@@ -17,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * What observers know about a job. Its last success is a note whose token is the period, so that it is the same on all
@@ -31,26 +28,16 @@ final class JobStatus implements LockObserver.ObservedJob {
     private static final long BEFORE_ANY_PERIOD = 1;
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(10);
 
-    private final LockClient locks;
-    private final LockRequest request;
+    private final ScheduledJob job;
     private final LockRequest note;
-    private final Periods periods;
-    private final boolean isDueAtPeriodEnd;
-    private final Scheduler clock;
-    private final Notes notes;
     private final AtomicReference<@Nullable LockNote> known = new AtomicReference<>();
     private final AtomicInteger registrations = new AtomicInteger();
     private final AtomicLong nextRefreshNanos;
 
-    JobStatus(LockClient locks, LockRequest request, Periods periods, boolean isDueAtPeriodEnd) {
-        this.locks = locks;
-        this.request = request;
-        this.note = Notes.prefixed("reactive-lock:success:", request);
-        this.periods = periods;
-        this.isDueAtPeriodEnd = isDueAtPeriodEnd;
-        this.clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
-        this.notes = new Notes(locks, clock);
-        this.nextRefreshNanos = new AtomicLong(clock.now(TimeUnit.NANOSECONDS));
+    JobStatus(ScheduledJob job) {
+        this.job = job;
+        this.note = Notes.prefixed("reactive-lock:success:", job.request);
+        this.nextRefreshNanos = new AtomicLong(job.clock.now(TimeUnit.NANOSECONDS));
     }
 
     Disposable register() {
@@ -66,7 +53,7 @@ final class JobStatus implements LockObserver.ObservedJob {
     /** Remembers a success, and returns the write of its note, which never fails. */
     Mono<Void> succeeded(long period) {
         remember(new LockNote(period, now(), SUCCEEDED));
-        return notes.leaveEventually(note, period, SUCCEEDED, periods.retention(period));
+        return job.notes.leaveEventually(note, period, SUCCEEDED, job.periods.retention(period));
     }
 
     String noteName() {
@@ -75,12 +62,12 @@ final class JobStatus implements LockObserver.ObservedJob {
 
     @Override
     public String name() {
-        return periods instanceof GivenPeriod ? request.group() : request.name(); // there can be very many names
+        return job.hasGivenPeriod() ? group() : job.request.name(); // there can be very many names
     }
 
     @Override
     public String group() {
-        return request.group();
+        return job.request.group();
     }
 
     @Override
@@ -94,19 +81,21 @@ final class JobStatus implements LockObserver.ObservedJob {
     }
 
     private Instant dueAfter(LockNote last) {
-        long due = periods.next(last.since().toEpochMilli());
+        long due = job.periods.next(last.since().toEpochMilli());
         // The instance's clock was ahead of the store's, or the schedule has changed and this time was never triggered.
-        if (isSuccess(last) && (due == last.token() || periods.startOf(last.token()) != last.token())) {
-            due = periods.next(due);
+        if (isSuccess(last) && (due == last.token() || job.periods.startOf(last.token()) != last.token())) {
+            due = job.periods.next(due);
         }
-        return Instant.ofEpochMilli(isDueAtPeriodEnd ? periods.next(due) : due);
+        // A framework's fixed rate counts from startup, so its trigger can come at any time of a period.
+        boolean isDueAtPeriodEnd = job.kind instanceof JobKind.Annotated && job.periods instanceof FixedPeriods;
+        return Instant.ofEpochMilli(isDueAtPeriodEnd ? job.periods.next(due) : due);
     }
 
     private Optional<LockNote> current() {
         if (registrations.get() == 0) {
             return Optional.empty();
         }
-        long now = clock.now(TimeUnit.NANOSECONDS);
+        long now = job.clock.now(TimeUnit.NANOSECONDS);
         long next = nextRefreshNanos.get();
         if (now - next >= 0 && nextRefreshNanos.compareAndSet(next, now + REFRESH_INTERVAL.toNanos())) {
             refresh();
@@ -116,12 +105,13 @@ final class JobStatus implements LockObserver.ObservedJob {
 
     private void refresh() {
         LockNote last = known.get();
-        long period = periods.startOf(now().toEpochMilli());
-        if (locks.notes().isEmpty()) {
+        long period = job.periods.startOf(job.now());
+        if (job.locks.notes().isEmpty()) {
             remember(new LockNote(BEFORE_ANY_PERIOD, now(), SCHEDULED));
         } else if (last == null || last.token() != period) {
-            Mono<LockNote> read = notes.read(note);
-            read.switchIfEmpty(notes.write(note, BEFORE_ANY_PERIOD, SCHEDULED, periods.retention(period))
+            Mono<LockNote> read = job.notes.read(note);
+            read.switchIfEmpty(job.notes
+                            .write(note, BEFORE_ANY_PERIOD, SCHEDULED, job.periods.retention(period))
                             .then(read))
                     .subscribe(
                             this::remember,
@@ -144,13 +134,13 @@ final class JobStatus implements LockObserver.ObservedJob {
 
     private void report(Consumer<LockObserver> event) {
         try {
-            event.accept(locks.options().observer());
+            event.accept(job.locks.options().observer());
         } catch (Throwable e) { // G8
             ScheduledJob.LOG.warn("A LockObserver threw an exception; the event is dropped", e);
         }
     }
 
     private Instant now() {
-        return Instant.ofEpochMilli(clock.now(TimeUnit.MILLISECONDS));
+        return Instant.ofEpochMilli(job.now());
     }
 }
