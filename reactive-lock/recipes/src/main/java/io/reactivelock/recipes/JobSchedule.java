@@ -11,24 +11,20 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** The triggers of {@link LockedJob#every}. Each is identified by its due time in epoch milliseconds. Immutable. */
-final class JobSchedule {
-    private final LockRequest request;
-    private final Scheduler clock;
-    private final FixedPeriods periods;
-    private final Duration hold;
-    private final LockClient locks;
-
+record JobSchedule(LockClient locks, LockRequest request, Scheduler clock, FixedPeriods periods, Duration hold) {
     JobSchedule(LockClient locks, LockRequest request, Scheduler clock, Duration interval) {
-        this.request = request;
-        this.clock = clock;
-        this.periods = new FixedPeriods(interval);
+        this(locks, request, clock, new FixedPeriods(interval), minimumHold(request, interval));
+    }
+
+    private static Duration minimumHold(LockRequest request, Duration interval) {
         Duration half = interval.dividedBy(2);
-        this.hold = request.holdAtLeast().orElse(half.compareTo(request.leaseTime()) < 0 ? half : request.leaseTime());
+        Duration hold =
+                request.holdAtLeast().orElse(half.compareTo(request.leaseTime()) < 0 ? half : request.leaseTime());
         if (hold.compareTo(interval) >= 0) {
             throw new IllegalArgumentException("interval must be longer than holdAtLeast (" + Texts.duration(hold)
                     + "), but was " + Texts.duration(interval) + "; runs would be skipped");
         }
-        this.locks = locks;
+        return hold;
     }
 
     ScheduledJob job(ScheduledJob.Host host, int attempts) {

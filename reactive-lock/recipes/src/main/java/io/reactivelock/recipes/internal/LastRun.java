@@ -16,25 +16,14 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
-/** Logs the runs of a job, and keeps the last one in the note of the job's lock. Thread-safe. (I6, I15) */
-public final class LastRun {
+/**
+ * Logs the runs of a job, and keeps the last one in the note of the job's lock. Thread-safe. (I6, I15)
+ *
+ * @param untilNextRun the milliseconds until the next run, which the note must outlast even for a monthly job
+ */
+public record LastRun(Notes notes, LockRequest request, String instance, Scheduler clock, LongSupplier untilNextRun) {
     private static final Duration KEPT = Duration.ofDays(30);
     private static final Pattern TEXT = Pattern.compile("([A-Z]+) (\\d+) (.*)", Pattern.DOTALL);
-
-    private final Notes notes;
-    private final LockRequest request;
-    private final String instance;
-    private final Scheduler clock;
-    private final LongSupplier untilNextRun;
-
-    /** @param untilNextRun the milliseconds until the next run, which the note must outlast even for a monthly job */
-    public LastRun(Notes notes, LockRequest request, String instance, Scheduler clock, LongSupplier untilNextRun) {
-        this.notes = notes;
-        this.request = request;
-        this.instance = instance;
-        this.clock = clock;
-        this.untilNextRun = untilNextRun;
-    }
 
     /**
      * Returns null for a note that no job has written.

@@ -19,7 +19,7 @@ import reactor.util.Loggers;
 import reactor.util.retry.Retry;
 
 /** Access to the notes that a backend keeps beside its locks. Each call ends within the request's wait time. */
-public final class Notes {
+public record Notes(LockClient locks, Scheduler timer) {
     /** Leaves room in a note for the text that a recipe adds to the instance name. */
     private static final int MAX_INSTANCE = 512;
 
@@ -29,14 +29,6 @@ public final class Notes {
     private static final int BACKGROUND_RETRIES = 6;
 
     private static final Logger LOG = Loggers.getLogger(Notes.class);
-
-    private final LockClient locks;
-    private final Scheduler timer;
-
-    public Notes(LockClient locks, Scheduler timer) {
-        this.locks = locks;
-        this.timer = timer;
-    }
 
     public static String requireInstance(String value) {
         int bytes = value.getBytes(StandardCharsets.UTF_8).length;
