@@ -2,10 +2,9 @@ package io.reactivelock.recipes.internal;
 
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.recipes.internal.BlockingJob.Result.Status;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
@@ -17,20 +16,20 @@ import reactor.util.context.Context;
  * the work. Only what precedes the work is ever retried.
  *
  * <pre>
- * the attempt | meaning                                           | the call
- * ------------+---------------------------------------------------+---------------------------
- * RAN         | it has claimed the period, and run the work       | returns RAN
- * SKIPPED     | it got the lock, but the period has already run   | returns SKIPPED
- * LOCK_HELD   | and no earlier attempt has failed                 | returns SKIPPED
- * LOCK_HELD   | after a failure, so the holder may be this call   | retries
- * FAILED      | before the work, and a retry may help             | retries
- * throws      | the work has failed, or a retry cannot help       | throws the same exception
+ * after an attempt, the trigger | meaning                                                | the call
+ * ------------------------------+--------------------------------------------------------+--------------------
+ * is not pending                | the work has run, or the period had run already        | ends
+ * is pending                    | the lock is held, and no earlier attempt has failed    | is skipped, and ends
+ * is pending, and needs a retry | the attempt has failed, or found the lock held after a | retries
+ *                               |   failure, so that the holder may be this call         |
  * </pre>
  *
- * <p>{@link #attemptUntilDecided} applies the table. A call can be its own holder if the store granted it the lock, but
- * the reply was lost. To retry, the call offers its trigger to the {@link Rescheduler}, and returns RESCHEDULED if that
- * accepts. Otherwise it pauses on its thread. It returns SKIPPED if another instance has recorded the period by then,
- * and throws the last failure if the time for retries is over.
+ * <p>{@link #runAndEnd} applies the table. A call can be its own holder if the store granted it the lock, but the reply
+ * was lost. To retry, the call offers its trigger to the {@link Rescheduler}, and returns if that accepts. Otherwise it
+ * pauses on its thread. It is skipped if another instance has recorded the period by then, and throws the last failure
+ * if the time for retries is over. It throws at once if the work has failed, or a retry cannot help.
+ *
+ * <p>Only the trigger knows how a call has ended. Each method returns the work's value, and is empty without one.
  *
  * <p>This class needs the optional dependency {@code reactive-lock-blocking}. {@link ScheduledJob#run} is its
  * counterpart for reactive work.
@@ -39,8 +38,8 @@ public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt
     /** The framework's way to take the job's lock. */
     @FunctionalInterface
     public interface Attempt<E extends Throwable> {
-        /** Tries the lock once. Returns LOCK_HELD, or else the result of {@link #runIfClaimed} under the lock. */
-        Result run(JobTrigger trigger) throws E;
+        /** Tries the lock once, and calls {@link #runIfClaimed} under it. */
+        Optional<Object> run(JobTrigger trigger) throws E;
     }
 
     /** Moves a retry to a later task, so that the scheduler's thread is free in the meantime. */
@@ -53,92 +52,54 @@ public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt
         boolean tryReschedule(JobTrigger trigger);
     }
 
-    /**
-     * The result of an attempt, or of the whole call.
-     *
-     * @param value what the work has returned; always null unless the status is RAN
-     */
-    public record Result(Status status, @Nullable Object value) {
-        public enum Status {
-            RAN,
-            SKIPPED,
-            /** Only for an attempt. */
-            LOCK_HELD,
-            /** Only for an attempt. */
-            FAILED,
-            /** Only for a call: a later task continues it. */
-            RESCHEDULED,
-            /** Only for a call: it has made no attempt, because the application is shutting down. */
-            SHUTTING_DOWN
-        }
-
-        public static Result of(Status status) {
-            return new Result(status, null);
-        }
-    }
-
     /** Starts a call with a new trigger. A shutdown waits for the call, from entering until leaving. */
-    public Result start() throws E {
-        if (!job.tryEnter(Context.empty())) {
-            return Result.of(Status.SHUTTING_DOWN);
-        }
-        try {
-            return runAndReport(job.schedule().trigger());
-        } finally {
-            job.calls().leave();
-        }
+    public Optional<Object> start() throws E {
+        return job.tryEnter(Context.empty()) ? runAndLeave(job.schedule()::trigger) : Optional.empty();
     }
 
-    /** Continues a call that has returned RESCHEDULED. At shutdown, its run counts as missed. */
-    public Result resume(JobTrigger trigger) throws E {
-        if (!job.tryReenter(trigger)) {
-            return Result.of(Status.SHUTTING_DOWN);
-        }
+    /** Continues a call whose trigger the rescheduler has taken. At shutdown, its run counts as missed. */
+    public Optional<Object> resume(JobTrigger trigger) throws E {
+        return job.tryReenter(trigger) ? runAndLeave(() -> trigger) : Optional.empty();
+    }
+
+    private Optional<Object> runAndLeave(Supplier<JobTrigger> trigger) throws E {
         try {
-            return runAndReport(trigger);
+            return runAndEnd(trigger.get());
         } finally {
             job.calls().leave();
         }
     }
 
     /** Ends the trigger, which logs, counts and stores the outcome, unless the rescheduler has taken it. */
-    private Result runAndReport(JobTrigger trigger) throws E {
-        Result result;
+    private Optional<Object> runAndEnd(JobTrigger trigger) throws E {
+        Optional<Object> value = Optional.empty();
         try {
-            result = attemptUntilDecided(trigger);
+            if (job.schedule().hasGivenPeriod()) {
+                await(trigger.skipIfRecorded());
+            }
+            while (trigger.isPending()) {
+                value = attemptOnce(trigger);
+                if (trigger.needsRetry() && rescheduler.tryReschedule(trigger)) {
+                    return Optional.empty();
+                }
+                if (trigger.isPending()) {
+                    await(trigger.afterAttempt());
+                }
+            }
         } catch (Throwable e) {
             BlockingCalls.awaitUninterruptibly(trigger.end(e));
             throw e;
         }
-        if (result.status() != Status.RESCHEDULED) {
-            BlockingCalls.awaitUninterruptibly(trigger.end(null));
-        }
-        return result;
+        BlockingCalls.awaitUninterruptibly(trigger.end(null));
+        return value;
     }
 
-    private Result attemptUntilDecided(JobTrigger trigger) throws E {
-        if (job.schedule().hasGivenPeriod()) {
-            await(trigger.skipIfRecorded());
-        }
-        while (trigger.isPending()) {
-            Result result = attemptOnce(trigger);
-            if (result.status() == Status.RAN || result.status() == Status.SKIPPED) {
-                return result;
-            }
-            if (trigger.needsRetry() && rescheduler.tryReschedule(trigger)) {
-                return Result.of(Status.RESCHEDULED);
-            }
-            await(trigger.afterAttempt());
-        }
-        return Result.of(Status.SKIPPED);
-    }
-
-    private Result attemptOnce(JobTrigger trigger) throws E {
+    private Optional<Object> attemptOnce(JobTrigger trigger) throws E {
         try {
             return attempt.run(trigger);
         } catch (RuntimeException e) {
             if (trigger.tryRecover(e)) { // false once the work has started
-                return Result.of(Status.FAILED);
+                return Optional.empty();
             }
             throw e;
         }
@@ -156,22 +117,21 @@ public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt
     }
 
     /**
-     * The part of an {@link Attempt} that runs under the lock. Returns RAN or SKIPPED.
+     * The part of an {@link Attempt} that runs under the lock.
      *
      * @param claim the trigger's {@link JobTrigger#claim claim}, which emits whether the work may run
      * @param work calls the method, and returns its value if it has one
      */
-    public static <E extends Throwable> Result runIfClaimed(
+    public static <E extends Throwable> Optional<Object> runIfClaimed(
             JobMethod job, JobTrigger trigger, Mono<Boolean> claim, ThreadLeases.Call<Optional<Object>, E> work)
             throws E {
         if (!BlockingCalls.awaitUninterruptibly(claim).orElseThrow()) {
-            return Result.of(Status.SKIPPED);
+            return Optional.empty();
         }
         try {
-            Result result =
-                    new Result(Status.RAN, trigger.nested.within(work::run).orElse(null));
+            Optional<Object> value = trigger.nested.within(work::run);
             BlockingCalls.awaitUninterruptibly(trigger.finish());
-            return result;
+            return value;
         } catch (Throwable e) {
             job.warnOfUnfinishedRun(trigger, e);
             throw e;

@@ -8,7 +8,6 @@ import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.recipes.internal.BlockingJob;
-import io.reactivelock.recipes.internal.BlockingJob.Result;
 import io.reactivelock.recipes.internal.JobMethod;
 import java.time.Duration;
 import java.util.Optional;
@@ -80,9 +79,9 @@ record BlockingCall(
         BlockingJob.Attempt<Exception> attempt = trigger -> client.tryWithLock(
                         trigger.limit(locks.request(0)),
                         lease -> BlockingJob.runIfClaimed(job, trigger, trigger.claim(lease), body::call))
-                .orElse(Result.of(Result.Status.LOCK_HELD));
+                .flatMap(value -> value);
         BlockingJob<Exception> call = new BlockingJob<>(job, attempt, BlockingJob.Rescheduler.NONE);
-        return call.start().value();
+        return call.start().orElse(null);
     }
 
     private Optional<Object> lock(LockRequest request, ThreadLeases.Call<Optional<Object>, Exception> rest)
