@@ -1,6 +1,7 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.Holder;
+import io.reactivelock.shared.internal.RepeatedWarning;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;

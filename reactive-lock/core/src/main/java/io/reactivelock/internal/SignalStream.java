@@ -1,5 +1,6 @@
 package io.reactivelock.internal;
 
+import io.reactivelock.shared.internal.RepeatedWarning;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;

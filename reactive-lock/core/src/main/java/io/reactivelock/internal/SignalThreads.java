@@ -1,5 +1,6 @@
 package io.reactivelock.internal;
 
+import io.reactivelock.shared.internal.RepeatedWarning;
 import java.util.concurrent.Executor;
 import reactor.util.Logger;
 import reactor.util.Loggers;

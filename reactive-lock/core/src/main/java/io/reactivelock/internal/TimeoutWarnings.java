@@ -2,6 +2,7 @@ package io.reactivelock.internal;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.shared.internal.RepeatedWarning;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;

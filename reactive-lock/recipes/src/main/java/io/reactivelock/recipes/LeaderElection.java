@@ -12,11 +12,12 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.locking.RolledBackWrites;
 import io.reactivelock.recipes.internal.Notes;
-import io.reactivelock.recipes.internal.RepeatedFailure;
+import io.reactivelock.shared.internal.RepeatedWarning;
 import io.reactivelock.shared.internal.Standby;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -184,12 +185,11 @@ public final class LeaderElection {
      * @return the candidacy
      */
     public Mono<Void> takePart(LockRequest request, Function<? super Lease, ? extends Publisher<?>> work) {
-        RepeatedFailure failures = new RepeatedFailure(LOG, timer);
-        String stepsDown = "Election '" + request.name() + "': '" + instance + "' steps down because its work failed";
+        RepeatedWarning failures = warning(request, "steps down because its work failed");
         return this.<Object>untilWorkEnds(request, work)
                 .then()
-                .doOnSuccess(done -> failures.ended())
-                .onErrorResume(WorkFailure.class, e -> Mono.fromRunnable(() -> failures.warn(stepsDown, e.reason())))
+                .doOnSuccess(done -> failures.reset())
+                .onErrorResume(WorkFailure.class, e -> Mono.fromRunnable(() -> failures.log(e.reason())))
                 .then(pause())
                 .repeat()
                 .then();
@@ -250,6 +250,11 @@ public final class LeaderElection {
                 .doFinally(end -> notes.leave(request, token, instance, GONE).subscribe());
     }
 
+    private RepeatedWarning warning(LockRequest request, String event) {
+        String message = "Election '" + request.name() + "': '" + instance + "' " + event;
+        return new RepeatedWarning(LOG, message, () -> timer.now(TimeUnit.NANOSECONDS));
+    }
+
     private Mono<Long> pause() {
         return Mono.delay(locks.options().maxBackOff(), timer);
     }
@@ -257,11 +262,12 @@ public final class LeaderElection {
     /** The retry state of one subscription, which decides whether and when to campaign again (rule G9). */
     private final class Setbacks {
         private final LockRequest request;
-        private final RepeatedFailure failures = new RepeatedFailure(LOG, timer);
+        private final RepeatedWarning failures;
         private Duration afterRefusal = locks.options().maxBackOff();
 
         Setbacks(LockRequest request) {
             this.request = request;
+            this.failures = warning(request, "cannot campaign and will retry");
         }
 
         Mono<?> beforeNextCampaign(Throwable end) {
@@ -269,13 +275,10 @@ public final class LeaderElection {
                 boolean isTransient = (end instanceof LockBackendException ofLock && ofLock.isTransient())
                         || (end instanceof FencingGuardException ofGuard && ofGuard.isTransient());
                 Duration delay = isTransient ? locks.options().maxBackOff() : nextAfterRefusal();
-                failures.warn(
-                        "Election '" + request.name() + "': '" + instance + "' cannot campaign and will retry in "
-                                + Texts.duration(delay),
-                        end);
+                failures.log(end);
                 return Mono.delay(delay, timer);
             }
-            failures.ended();
+            failures.reset();
             afterRefusal = locks.options().maxBackOff();
             if (end instanceof LockTimeoutException) {
                 return Mono.just(end);

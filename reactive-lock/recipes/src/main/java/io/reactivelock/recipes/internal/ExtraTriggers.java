@@ -1,5 +1,8 @@
 package io.reactivelock.recipes.internal;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.reactivelock.shared.internal.RepeatedWarning;
 import java.time.Duration;
 import java.time.Instant;
 import reactor.core.publisher.Flux;
@@ -30,7 +33,8 @@ public final class ExtraTriggers {
         if (!job.hasAttempts()) {
             return Flux.empty();
         }
-        RepeatedFailure failures = new RepeatedFailure(ScheduledJob.LOG, job.clock);
+        String warning = job + " cannot check whether it needs a further attempt";
+        RepeatedWarning failures = new RepeatedWarning(ScheduledJob.LOG, warning, () -> job.clock.now(NANOSECONDS));
         Duration interval = RetryWindow.min(job.request.leaseTime(), MAX_CHECK_INTERVAL);
         return Mono.delay(interval, job.clock)
                 .filter(_ -> !job.host.isClosing().getAsBoolean())
@@ -38,8 +42,8 @@ public final class ExtraTriggers {
                 .map(PeriodRecord::parse)
                 .flatMap(record -> duePeriod(job, record))
                 .flatMap(period -> ifFree(job, period))
-                .doOnSuccess(_ -> failures.ended())
-                .doOnError(e -> failures.warn(job + " cannot check whether it needs a further attempt", e))
+                .doOnSuccess(_ -> failures.reset())
+                .doOnError(failures::log)
                 .onErrorComplete()
                 .doOnNext(job::expectSecondTrigger)
                 .repeat();

@@ -1,5 +1,6 @@
-package io.reactivelock.internal;
+package io.reactivelock.shared.internal;
 
+import io.reactivelock.LockException;
 import io.reactivelock.LockTimeoutException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -7,9 +8,9 @@ import reactor.util.Logger;
 
 /**
  * A warning that an outage can repeat many times a second. The first is logged with its stack trace. Later ones are
- * logged at most once a minute, with their count.
+ * logged at most once a minute, with their count, and without the stack trace of a {@link LockException}. Thread-safe.
  */
-final class RepeatedWarning {
+public final class RepeatedWarning {
     private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final Logger logger;
@@ -24,13 +25,13 @@ final class RepeatedWarning {
     /**
      * @param nanos the monotonic clock
      */
-    RepeatedWarning(Logger logger, String message, LongSupplier nanos) {
+    public RepeatedWarning(Logger logger, String message, LongSupplier nanos) {
         this.logger = logger;
         this.message = message;
         this.nanos = nanos;
     }
 
-    void log(Throwable reason) {
+    public void log(Throwable reason) {
         long now = nanos.getAsLong();
         long before;
         synchronized (this) {
@@ -43,12 +44,17 @@ final class RepeatedWarning {
             loggedAt = now;
             suppressed = 0;
         }
-        if (before < 0 && reason instanceof LockTimeoutException) { // its stack trace shows only the timer
-            logger.warn("{}: {}", message, reason.getMessage());
-        } else if (before < 0) {
-            logger.warn(message, reason);
+        String text = before <= 0 ? message : message + " (" + before + " more since the last warning)";
+        // The stack trace of a timeout shows only the timer.
+        if (reason instanceof LockTimeoutException || (before >= 0 && reason instanceof LockException)) {
+            logger.warn("{}: {}", text, reason.getMessage());
         } else {
-            logger.warn("{}: {} ({} more since the last warning)", message, reason.toString(), before);
+            logger.warn(text, reason);
         }
+    }
+
+    /** Ends the series, so that the next failure is logged at once. */
+    public synchronized void reset() {
+        logged = false;
     }
 }
