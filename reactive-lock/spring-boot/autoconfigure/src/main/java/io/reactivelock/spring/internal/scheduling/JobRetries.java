@@ -24,24 +24,17 @@ import reactor.core.scheduler.Schedulers;
 /**
  * Runs each retry of a blocking job as a new task of its scheduler, which by default has only one thread for all tasks.
  * The task calls the bean's proxy again, so that outer advice surrounds the work and sees a final failure. (I14)
+ *
+ * @param qualifier the {@code scheduler} attribute of the task, which may be empty
+ * @param waiting the waiting retries of all jobs; disposing it reports their triggers as missed
  */
-public final class JobRetries {
+public record JobRetries(
+        BeanFactory beans,
+        Method method,
+        String qualifier,
+        Supplier<@Nullable ScheduledTaskRegistrar> registrar,
+        Disposable.Composite waiting) {
     private static final ThreadLocal<Retry> RUNNING = new ThreadLocal<>();
-
-    private final BeanFactory beans;
-    private final Method method;
-    private final String qualifier;
-    private final Supplier<@Nullable ScheduledTaskRegistrar> registrar;
-    private final Disposable.Composite waiting = Disposables.composite();
-
-    /** @param qualifier the {@code scheduler} attribute of the task, which may be empty */
-    JobRetries(
-            BeanFactory beans, Method method, String qualifier, Supplier<@Nullable ScheduledTaskRegistrar> registrar) {
-        this.beans = beans;
-        this.method = method;
-        this.qualifier = qualifier;
-        this.registrar = registrar;
-    }
 
     /** Returns the trigger that the current task continues, or null. Throws the failure that ended its retries. */
     public @Nullable JobTrigger resume() {
@@ -71,11 +64,6 @@ public final class JobRetries {
                         .skip(1)
                         .limit(1)
                         .anyMatch(ScheduledMethodRunnable.class.getName()::equals));
-    }
-
-    /** Reports the waiting triggers as missed, because a scheduler that shuts down drops their tasks. */
-    void close() {
-        waiting.dispose();
     }
 
     /** Whoever removes a retry from {@link #waiting} must continue or end its trigger. */
