@@ -1,8 +1,10 @@
 package io.reactivelock.spring.internal.aop;
 
+import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.internal.locking.GuardedLocking;
+import io.reactivelock.fencing.internal.locking.GuardedLocking.Locks;
 import io.reactivelock.fencing.internal.locking.LockFence;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,10 +63,11 @@ record GuardedCall(
     }
 
     private GuardedLocking.Step<Object> step(int index, Optional<FencingGuard> guard) {
+        LockClient client = locks.executor(index).locks();
+        Locks<Object> adapted = isMultiValue ? Locks.ofMany(client) : Locks.of(client);
         return new GuardedLocking.Step<>(
                 limit.apply(locks.original(index)),
-                (request, work) ->
-                        locks.executor(index).withLock(locks.afterWaiting(index, request), isMultiValue, work),
+                (request, work) -> adapted.withLock(locks.afterWaiting(index, request), work),
                 guard.map(LockFence::of).orElse(null));
     }
 }
