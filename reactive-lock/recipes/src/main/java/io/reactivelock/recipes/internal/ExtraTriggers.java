@@ -2,6 +2,7 @@ package io.reactivelock.recipes.internal;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.reactivelock.fencing.internal.locking.GrantRetry;
 import io.reactivelock.shared.internal.RepeatedWarning;
 import java.time.Duration;
 import java.time.Instant;
@@ -70,7 +71,7 @@ public final class ExtraTriggers {
      */
     private static Mono<Long> ifFree(ScheduledJob job, long period) {
         return job.locks.tryWithLock(job.request, lease -> {
-            JobTrigger.dropMinimumHold(lease);
+            GrantRetry.dropMinimumHold(lease);
             return Mono.just(period);
         });
     }

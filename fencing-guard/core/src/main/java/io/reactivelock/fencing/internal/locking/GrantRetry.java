@@ -56,7 +56,7 @@ public record GrantRetry(LockRequest request, int left, GuardObservation observa
     }
 
     /** A minimum hold prevents a second run of the work, but without a first run it would only block a retry. */
-    static void dropMinimumHold(Lease lease) {
+    public static void dropMinimumHold(Lease lease) {
         if (lease instanceof RefusableLease unused) {
             unused.dropMinimumHold();
         } else if (!lease.isReentry()) {
