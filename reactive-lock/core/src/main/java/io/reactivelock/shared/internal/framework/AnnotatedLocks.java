@@ -3,6 +3,7 @@ package io.reactivelock.shared.internal.framework;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.shared.internal.Shares;
 import io.reactivelock.shared.internal.TypedInput;
 import java.time.Duration;
 import java.util.Objects;
@@ -39,6 +40,20 @@ public final class AnnotatedLocks {
             throw new IllegalArgumentException(
                     "permits and mode need a lock store with permits; choose one from docs/stores/README.md", e);
         }
+    }
+
+    /**
+     * Applies the attributes {@code mode} and {@code permits}, or throws {@link IllegalArgumentException}.
+     *
+     * @param mode a constant of the annotation's own enum
+     * @param limit the number of holders, or empty if the annotation has none
+     */
+    public static LockRequest withMode(LockRequest request, Enum<?> mode, String limit) {
+        return switch (mode.name()) {
+            case "READ" -> request.permits(1, Shares.TOTAL);
+            case "WRITE" -> request.permits(1);
+            default -> limit.isEmpty() ? request : withPermits(request, limit);
+        };
     }
 
     /** Applies the value of the attribute {@code permits}, or throws {@link IllegalArgumentException}. */

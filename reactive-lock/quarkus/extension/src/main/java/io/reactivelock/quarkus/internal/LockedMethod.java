@@ -3,7 +3,6 @@ package io.reactivelock.quarkus.internal;
 import io.reactivelock.LockRequest;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.quarkus.internal.NameTemplate.Placeholder;
-import io.reactivelock.shared.internal.Shares;
 import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import io.reactivelock.shared.internal.framework.DefaultMaxHold;
 import io.reactivelock.shared.internal.framework.LockedAttributes;
@@ -56,14 +55,7 @@ record LockedMethod(
         }
         NameTemplate permits =
                 locked.permits().startsWith("{") ? NameTemplate.of(locked.permits(), source, false) : null;
-        options = switch (locked.mode()) {
-            case READ -> options.permits(1, Shares.TOTAL);
-            case WRITE -> options.permits(1);
-            case PLAIN ->
-                locked.permits().isEmpty()
-                        ? options
-                        : AnnotatedLocks.withPermits(options, permits == null ? locked.permits() : "1");
-        };
+        options = AnnotatedLocks.withMode(options, locked.mode(), permits == null ? locked.permits() : "1");
         return new LockedMethod(source, locked, names, permits, options);
     }
 
