@@ -9,45 +9,40 @@ import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProc
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.util.ClassUtils;
 import reactor.core.Disposable;
+import reactor.core.Disposable.Composite;
 import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** A startup task that triggers a job outside its schedule, to catch up or to make a further attempt. */
-final class ExtraTriggerTask implements Runnable, Disposable {
+/**
+ * A startup task that triggers a job outside its schedule, to catch up or to make a further attempt.
+ *
+ * @param untilShutdown receives what the shutdown must cancel
+ */
+record ExtraTriggerTask(
+        ScheduledTaskRegistrar registrar, PeriodicJob job, Object bean, boolean catchesUp, Composite untilShutdown)
+        implements Runnable {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
-
-    private final ScheduledTaskRegistrar registrar;
-    private final PeriodicJob job;
-    private final Object bean;
-    private final boolean catchesUp;
-    private final Disposable.Swap checks = Disposables.swap();
-    private final Disposable.Swap latest = Disposables.swap();
-
-    ExtraTriggerTask(ScheduledTaskRegistrar registrar, PeriodicJob job, Object bean, boolean catchesUp) {
-        this.registrar = registrar;
-        this.job = job;
-        this.bean = bean;
-        this.catchesUp = catchesUp;
-    }
 
     @Override
     public void run() {
-        checks.update(ExtraTriggers.of(job.runner().schedule(), catchesUp)
-                .concatMap(_ -> Mono.fromRunnable(() -> new Trigger().schedule())
+        Disposable.Swap latest = Disposables.swap();
+        untilShutdown.add(ExtraTriggers.of(job.runner().schedule(), catchesUp)
+                .concatMap(_ -> Mono.fromRunnable(() -> latest.replace(new Trigger().schedule()))
                         .subscribeOn(Schedulers.boundedElastic()) // Spring may look up its scheduler, which can block
                         .doOnError(e ->
                                 LOG.error("Could not trigger " + ClassUtils.getQualifiedMethodName(job.method()), e))
                         .onErrorComplete())
                 .subscribe());
+        untilShutdown.add(latest);
     }
 
+    /** Actuator lists a task by this text. */
     @Override
-    public void dispose() {
-        checks.dispose();
-        latest.dispose();
+    public String toString() {
+        return "Extra triggers of " + ClassUtils.getQualifiedMethodName(job.method());
     }
 
     /**
@@ -59,12 +54,12 @@ final class ExtraTriggerTask implements Runnable, Disposable {
             super(ExtraTriggerTask.this.registrar);
         }
 
-        void schedule() {
+        Disposable schedule() {
             Scheduled immediately = MergedAnnotation.of(
                             Scheduled.class, Map.of("initialDelay", 0L, "scheduler", job.scheduler()))
                     .synthesize();
             processScheduled(immediately, job.method(), bean);
-            latest.replace(this);
+            return this;
         }
 
         @Override
