@@ -2,9 +2,7 @@ package io.reactivelock.quarkus.internal;
 
 import io.quarkus.arc.ClientProxy;
 import io.reactivelock.LockClient;
-import io.reactivelock.quarkus.Locked.OnBusy;
 import io.reactivelock.recipes.internal.JobMethod;
-import io.reactivelock.shared.internal.SingleTryLockClient;
 import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Singleton;
@@ -18,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Combines each locked method with its client, guard and schedule. */
 @Singleton
 class LockedCalls {
-    private final Map<Method, Call> calls = new ConcurrentHashMap<>();
+    private final Map<Method, PreparedCall> calls = new ConcurrentHashMap<>();
     private final Settings settings;
     private final LockUsage usage;
     private final Jobs jobs;
@@ -30,8 +28,6 @@ class LockedCalls {
 
     /** Runs a method's body under its locks. */
     interface Call {
-        LockedMethod method();
-
         @Nullable
         Object invoke(Supplier<CallLocks> names, Callable<?> body) throws Exception;
     }
@@ -56,19 +52,19 @@ class LockedCalls {
     }
 
     /** Rejects a method that the build has not validated. Quarkus also intercepts static methods outside beans. */
-    Call of(Method method) {
+    PreparedCall of(Method method) {
         return calls.computeIfAbsent(method, first -> {
             if (!usage.methods().contains(method)) {
                 throw new IllegalStateException("@Locked on " + LockedMethod.nameOf(method)
                         + ": it must be declared directly on an instance method of a CDI bean");
             }
             schemas.fencePools();
-            return new PreparedCall(create(method), schemas);
+            LockedMethod parsed = LockedMethod.of(method, settings.defaults);
+            return new PreparedCall(parsed, create(parsed), schemas);
         });
     }
 
-    private Call create(Method source) {
-        LockedMethod method = LockedMethod.of(source, settings.defaults);
+    private Call create(LockedMethod method) {
         LockClient locks = ClientProxy.unwrap(client.get());
         validate(method, locks);
         if (method.attributes().hasPeriod()) {
@@ -81,13 +77,9 @@ class LockedCalls {
     }
 
     private Call create(LockedMethod method, LockClient locks, @Nullable JobMethod job) {
-        OnBusy onBusy = method.locked().onBusy();
         return LockedMethod.isReactive(method.source())
                 ? UniCall.of(
-                        method,
-                        onBusy == OnBusy.WAIT ? locks : new SingleTryLockClient(locks, onBusy == OnBusy.FAIL),
-                        method.locked().fenced() && sessions.isResolvable() ? sessions.get() : null,
-                        job)
+                        method, locks, method.locked().fenced() && sessions.isResolvable() ? sessions.get() : null, job)
                 : BlockingCall.of(
                         method,
                         locks,

@@ -28,7 +28,7 @@ class LockedInterceptor {
     @AroundInvoke
     @Nullable
     Object lock(InvocationContext invocation) throws Exception {
-        LockedCalls.Call call = calls.of(invocation.getMethod());
+        PreparedCall call = calls.of(invocation.getMethod());
         return call.invoke(() -> EarlyValidation.locksFor(beans, invocation, call.method()), invocation::proceed);
     }
 }

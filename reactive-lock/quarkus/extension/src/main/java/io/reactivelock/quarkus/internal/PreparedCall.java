@@ -15,21 +15,16 @@ import reactor.core.publisher.Mono;
  * Runs a call once its {@link Schemas} are ready. If they have been dropped, as by a test's {@code flyway.clean()}, it
  * restores them, and repeats the call unless its body has started.
  */
-record PreparedCall(LockedCalls.Call call, Schemas schemas) implements LockedCalls.Call {
-    @Override
-    public LockedMethod method() {
-        return call.method();
-    }
-
-    @Override
-    public @Nullable Object invoke(Supplier<CallLocks> names, Callable<?> body) throws Exception {
+record PreparedCall(LockedMethod method, LockedCalls.Call call, Schemas schemas) {
+    @Nullable
+    Object invoke(Supplier<CallLocks> names, Callable<?> body) throws Exception {
         AtomicBoolean hasStarted = new AtomicBoolean();
         Callable<?> tracked = () -> {
             hasStarted.set(true);
             return body.call();
         };
         Predicate<Throwable> isRepeated = failure -> schemas.forgetIfDropped(failure) && !hasStarted.get();
-        if (LockedMethod.isReactive(method().source())) {
+        if (LockedMethod.isReactive(method.source())) {
             Uni<?> locked = (Uni<?>) Objects.requireNonNull(call.invoke(names, tracked));
             Uni<Object> prepared = Uni.createFrom()
                     .deferred(() ->
@@ -48,7 +43,7 @@ record PreparedCall(LockedCalls.Call call, Schemas schemas) implements LockedCal
 
     private @Nullable Object invokeBlocking(Supplier<CallLocks> names, Callable<?> body) throws Exception {
         if (!isReady()) {
-            BlockingCalls.requireBlockingThread(method().name());
+            BlockingCalls.requireBlockingThread(method.name());
             BlockingCalls.awaitUninterruptibly(prepare());
         }
         return call.invoke(names, body);
@@ -56,14 +51,14 @@ record PreparedCall(LockedCalls.Call call, Schemas schemas) implements LockedCal
 
     private boolean isReady() {
         return schemas.locks.hasSucceeded()
-                && (schemas.guard.hasSucceeded() || !method().locked().fenced());
+                && (schemas.guard.hasSucceeded() || !method.locked().fenced());
     }
 
     /** A job goes on while the database is down, because it waits for that database itself. */
     private Mono<Void> prepare() {
         return schemas.locks
                 .run()
-                .then(method().locked().fenced() ? schemas.guard.run() : Mono.empty())
-                .onErrorComplete(e -> method().locked().oncePerPeriod() && !(e instanceof IllegalStateException));
+                .then(method.locked().fenced() ? schemas.guard.run() : Mono.empty())
+                .onErrorComplete(e -> method.locked().oncePerPeriod() && !(e instanceof IllegalStateException));
     }
 }

@@ -13,6 +13,7 @@ import io.reactivelock.mutiny.internal.Bridge;
 import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.mutiny.internal.ExclusiveTransaction;
 import io.reactivelock.mutiny.internal.SessionState;
+import io.reactivelock.quarkus.Locked.OnBusy;
 import io.reactivelock.recipes.internal.JobMethod;
 import io.reactivelock.recipes.internal.JobTrigger;
 import io.reactivelock.shared.internal.SingleTryLockClient;
@@ -49,7 +50,8 @@ record UniCall(
     record Fence(MutinyFencingGuard guard, FencedSessions sessions, CallersTransaction.@Nullable Joiner joiner) {}
 
     static UniCall of(LockedMethod method, LockClient locks, @Nullable Fence fence, @Nullable JobMethod job) {
-        LockClient used = job == null ? locks : new SingleTryLockClient(locks, false);
+        OnBusy onBusy = job == null ? method.locked().onBusy() : OnBusy.SKIP;
+        LockClient used = onBusy == OnBusy.WAIT ? locks : new SingleTryLockClient(locks, onBusy == OnBusy.FAIL);
         return new UniCall(method, used, MutinyLockClient.create(used), fence, job, !HAS_SESSIONS);
     }
 
