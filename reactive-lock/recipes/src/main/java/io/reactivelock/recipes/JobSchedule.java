@@ -27,10 +27,6 @@ record JobSchedule(LockClient locks, LockRequest request, Scheduler clock, Fixed
         return hold;
     }
 
-    ScheduledJob job(ScheduledJob.Host host, int attempts) {
-        return ScheduledJob.every(locks, request, periods, host, attempts, hold);
-    }
-
     /**
      * Returns the request for a trigger. The default hold keeps out instances that read no record, such as those with
      * a plain {@code holdAtLeast}. It counts from the due time, so that a late run does not block the next period.

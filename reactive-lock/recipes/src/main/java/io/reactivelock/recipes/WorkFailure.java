@@ -6,14 +6,11 @@ import java.util.Objects;
 final class WorkFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    private final Throwable reason;
-
     WorkFailure(Throwable reason) {
         super(null, reason, false, false);
-        this.reason = Objects.requireNonNull(reason);
     }
 
     Throwable reason() {
-        return reason;
+        return Objects.requireNonNull(getCause());
     }
 }
