@@ -7,7 +7,8 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.internal.FencingPolicy;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.StartupException;
-import io.reactivelock.spring.internal.databases.Guards;
+import io.reactivelock.spring.internal.databases.LibraryConnectionFactories;
+import io.reactivelock.spring.internal.databases.SqlDatabase;
 import io.reactivelock.spring.internal.pools.InMemoryDatabases;
 import io.reactivelock.spring.internal.pools.SchemaCalls;
 import java.util.Optional;
@@ -27,7 +28,7 @@ import reactor.core.scheduler.Schedulers;
 final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
     private static final String GUARD_BEAN = "reactiveLockFencingGuard";
 
-    private final Guards guards;
+    private final ConnectionFactory pool;
 
     /** Lazy, because a mock, or a router without a default target, has no metadata. */
     private final Supplier<Optional<StartupException>> unavailableReason;
@@ -39,12 +40,12 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
     private final Supplier<R2dbcFencingGuard> unobserved;
 
     PrimaryR2dbcGuard(
-            ConfigurableListableBeanFactory beans, ConnectionFactory pool, FencingGuardProperties properties) {
+            ConfigurableListableBeanFactory beans, ConnectionFactory primary, FencingGuardProperties properties) {
         super(beans, properties);
-        this.guards = new Guards(pool, beans.getBeanClassLoader());
-        this.unavailableReason = SingletonSupplier.of(guards::whyUnavailable);
+        this.pool = LibraryConnectionFactories.forGuard(primary);
+        this.unavailableReason = SingletonSupplier.of(() -> SqlDatabase.whyNoGuard(pool, beans.getBeanClassLoader()));
         this.options = properties.options();
-        this.unobserved = SingletonSupplier.of(() -> guards.create(options));
+        this.unobserved = SingletonSupplier.of(() -> R2dbcFencingGuard.create(pool, options));
         // Every other pool needs this guard too, because it sees only leases whose fence has advanced.
         this.isExcluded = Stream.of(beans.getBeanNamesForType(ConnectionFactory.class, true, false))
                 .allMatch(name -> FencingPolicy.excludes(beans, name));
@@ -89,7 +90,7 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
     /** Creates the guard bean. */
     R2dbcFencingGuard create(FencingGuardOptions observed) {
         require();
-        return guards.create(observed);
+        return R2dbcFencingGuard.create(pool, observed);
     }
 
     /** Spring may have to create the bean, which can block. */
@@ -106,7 +107,7 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
 
     @Override
     Object pool() {
-        return guards.pool();
+        return pool;
     }
 
     @Override
@@ -116,7 +117,7 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
 
     @Override
     boolean isInMemory() {
-        return InMemoryDatabases.isBehind(guards.pool());
+        return InMemoryDatabases.isBehind(pool);
     }
 
     /** The first guard of a JVM blocks while it reads its SQL. */

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.internal.aop;
 
 import io.reactivelock.spring.Locked;
-import io.reactivelock.spring.internal.databases.Guards;
+import io.reactivelock.spring.internal.databases.SqlDatabase;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
@@ -30,7 +30,7 @@ public final class LockedRuntimeHints implements RuntimeHintsRegistrar, BeanRegi
                 .registerType(NameEvaluationContext.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
         // These optional classes are detected by name.
         hints.reflection()
-                .registerTypeIfPresent(classLoader, Guards.MYSQL_GUARD)
+                .registerTypeIfPresent(classLoader, SqlDatabase.MYSQL_GUARD)
                 .registerTypeIfPresent(classLoader, "io.reactivelock.operate.ClientInfo");
         // LateBodies proxies these interfaces.
         for (String type : List.of(

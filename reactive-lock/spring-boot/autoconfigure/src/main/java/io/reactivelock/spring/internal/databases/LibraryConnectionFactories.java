@@ -12,14 +12,14 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /** Derives the {@link ConnectionFactory} for the library's own statements from the application's primary one. */
-final class LibraryConnectionFactories {
+public final class LibraryConnectionFactories {
     private static final boolean HAS_SPRING =
             OptionalClasses.has("org.springframework.r2dbc.connection.DelegatingConnectionFactory");
 
     private LibraryConnectionFactories() {}
 
     /** Removes transaction-aware proxies. The guard commits, so it must not join the application's transaction. */
-    static ConnectionFactory forGuard(ConnectionFactory primary) {
+    public static ConnectionFactory forGuard(ConnectionFactory primary) {
         return HAS_SPRING ? Spring.unshared(primary) : primary;
     }
 

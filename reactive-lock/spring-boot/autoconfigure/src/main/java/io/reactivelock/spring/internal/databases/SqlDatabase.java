@@ -2,11 +2,17 @@ package io.reactivelock.spring.internal.databases;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.spring.internal.StartupException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
 
 /** The databases that can hold the locks and the guard. */
 public enum SqlDatabase {
     POSTGRESQL("PostgreSQL", "postgresql"),
     MYSQL("MySQL or MariaDB", "mysql");
+
+    /** The class of {@code fencing-guard-mysql}, whose presence turns on the guard for MySQL and MariaDB. */
+    public static final String MYSQL_GUARD = "io.reactivelock.fencing.mysql.MySqlFencingGuard";
 
     private final String title;
     private final String id;
@@ -41,5 +47,18 @@ public enum SqlDatabase {
                     title, id, pool.getMetadata().getName());
         }
         return LibraryConnectionFactories.forLocks(pool);
+    }
+
+    /** Returns the reason if no guard for the pool's database is on the class path. */
+    public static Optional<StartupException> whyNoGuard(ConnectionFactory pool, @Nullable ClassLoader loader) {
+        String database = pool.getMetadata().getName();
+        if (MYSQL.isBehind(pool)) {
+            return ClassUtils.isPresent(MYSQL_GUARD, loader)
+                    ? Optional.empty()
+                    : Optional.of(StartupException.noMySqlGuard(database));
+        }
+        return POSTGRESQL.isBehind(pool)
+                ? Optional.empty()
+                : Optional.of(StartupException.otherDatabaseForGuard(database));
     }
 }
