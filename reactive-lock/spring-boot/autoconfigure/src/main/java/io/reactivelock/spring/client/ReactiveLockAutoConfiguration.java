@@ -104,14 +104,8 @@ public final class ReactiveLockAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static TestServerVariableFilter reactiveLockServerVariables() {
-        return new TestServerVariableFilter();
-    }
-
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static ConfigurationPropertiesBindHandlerAdvisor reactiveLockPropertyStripping(Environment environment) {
-        return parent -> new StrippingBindHandler(parent, environment);
+    static ConfigurationPropertiesBindHandlerAdvisor reactiveLockPropertyBinding(Environment environment) {
+        return parent -> new StrippingBindHandler(new TestServerVariableFilter(parent), environment);
     }
 
     private static LockClient customized(LockClient client, List<LockClientCustomizer> customizers) {

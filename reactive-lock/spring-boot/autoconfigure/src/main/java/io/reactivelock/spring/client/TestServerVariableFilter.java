@@ -3,7 +3,6 @@ package io.reactivelock.spring.client;
 import java.util.Objects;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
@@ -15,25 +14,22 @@ import org.springframework.core.convert.ConverterNotFoundException;
  * Ignores the environment variables that configure test servers, such as {@code REACTIVELOCK_REDIS}. Boot would bind
  * that variable to the property group {@code reactive-lock.redis}, and fail at startup.
  */
-final class TestServerVariableFilter implements ConfigurationPropertiesBindHandlerAdvisor {
+final class TestServerVariableFilter extends AbstractBindHandler {
     private static final ConfigurationPropertyName LIBRARY = ConfigurationPropertyName.of("reactive-lock");
 
+    TestServerVariableFilter(BindHandler parent) {
+        super(parent);
+    }
+
     @Override
-    public BindHandler apply(BindHandler parent) {
-        return new AbstractBindHandler(parent) {
-            @Override
-            public @Nullable Object onFailure(
-                    ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
-                    throws Exception {
-                boolean isVariable = error instanceof ConverterNotFoundException
-                        && LIBRARY.isParentOf(name)
-                        && StreamSupport.stream(context.getSources().spliterator(), false)
-                                .map(source -> source.getConfigurationProperty(name))
-                                .filter(Objects::nonNull)
-                                .allMatch(value ->
-                                        String.valueOf(value.getOrigin()).contains("REACTIVELOCK_"));
-                return isVariable ? null : super.onFailure(name, target, context, error);
-            }
-        };
+    public @Nullable Object onFailure(
+            ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) throws Exception {
+        boolean isVariable = error instanceof ConverterNotFoundException
+                && LIBRARY.isParentOf(name)
+                && StreamSupport.stream(context.getSources().spliterator(), false)
+                        .map(source -> source.getConfigurationProperty(name))
+                        .filter(Objects::nonNull)
+                        .allMatch(value -> String.valueOf(value.getOrigin()).contains("REACTIVELOCK_"));
+        return isVariable ? null : super.onFailure(name, target, context, error);
     }
 }
