@@ -74,20 +74,17 @@ public final class IdempotencyAutoConfiguration {
         }
     }
 
-    @Configuration(proxyBeanMethods = false)
+    @Bean
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-    static class Servlet {
-        @Bean
-        SmartInitializingSingleton reactiveLockIdempotencyCheck(
-                ApplicationContext beans, IdempotencyProperties properties) {
-            return () -> {
-                if (properties.enabled()
-                        && !(properties.paths().isEmpty()
-                                && IdempotentBeans.annotated(beans).isEmpty())) {
-                    throw new IllegalStateException("@Idempotent and reactive-lock.idempotency.paths need WebFlux, but"
-                            + " this is a servlet application; set spring.main.web-application-type=reactive");
-                }
-            };
-        }
+    SmartInitializingSingleton reactiveLockIdempotencyCheck(
+            ApplicationContext beans, IdempotencyProperties properties) {
+        return () -> {
+            if (properties.enabled()
+                    && !(properties.paths().isEmpty()
+                            && IdempotentBeans.annotated(beans).isEmpty())) {
+                throw new IllegalStateException("@Idempotent and reactive-lock.idempotency.paths need WebFlux, but"
+                        + " this is a servlet application; set spring.main.web-application-type=reactive");
+            }
+        };
     }
 }
