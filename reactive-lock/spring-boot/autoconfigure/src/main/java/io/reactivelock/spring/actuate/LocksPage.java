@@ -8,6 +8,7 @@ import java.security.Principal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
@@ -19,27 +20,16 @@ import reactor.core.publisher.Mono;
  * The web page of the {@code locks} endpoint, for any web stack. An actuator operation can neither read nor set
  * headers, and the page needs both. A handler mapping therefore takes the page's requests on the endpoint's path, and
  * leaves all others to the JSON operations. Security rules for that path cover both.
+ *
+ * @param page null if the backend cannot list its locks
  */
-final class LocksPage {
+record LocksPage(@Nullable LockPage page, LocksEndpoint endpoint, boolean mayRevoke) {
     /** Just ahead of the actuator's own mapping. */
     static final int MAPPING_ORDER = -101;
 
     private static final int MAX_OPERATOR = 200;
     private static final String HINT = "To allow revocation, set management.endpoint.locks.access=unrestricted and"
             + " management.endpoint.locks.allow-revoke=true.";
-
-    private final @Nullable LockPage page;
-    private final LocksEndpoint endpoint;
-    private final LocksEndpointProperties properties;
-    private final boolean mayRevoke;
-
-    /** @param page null if the backend cannot list its locks */
-    LocksPage(@Nullable LockPage page, LocksEndpoint endpoint, LocksEndpointProperties properties, boolean mayRevoke) {
-        this.page = page;
-        this.endpoint = endpoint;
-        this.properties = properties;
-        this.mayRevoke = mayRevoke;
-    }
 
     /** The header that Spring Security expects on a POST. */
     record Csrf(String header, String token) {}
@@ -75,7 +65,8 @@ final class LocksPage {
     }
 
     Mono<PageReply> respond(PageRequest request, SecurityContext caller, @Nullable Csrf csrf) {
-        boolean isAuthorized = properties.roles().isEmpty() || Show.WHEN_AUTHORIZED.isShown(caller, properties.roles());
+        Set<String> roles = endpoint.properties().roles();
+        boolean isAuthorized = roles.isEmpty() || Show.WHEN_AUTHORIZED.isShown(caller, roles);
         PageViewer viewer = mayRevoke && isAuthorized
                 ? reader(caller).revokingAs(operator(caller))
                 : reader(caller)

@@ -65,7 +65,7 @@ final class LocksPageAutoConfiguration {
                 store == null ? null : LockPage.create(store, "the lock store of " + applicationName(environment));
         boolean mayRevoke =
                 properties.allowRevoke() && access.accessFor(LocksEndpoint.ID, Access.READ_ONLY) == Access.UNRESTRICTED;
-        return new LocksPage(page, endpoint, properties, mayRevoke);
+        return new LocksPage(page, endpoint, mayRevoke);
     }
 
     private static String applicationName(Environment environment) {
