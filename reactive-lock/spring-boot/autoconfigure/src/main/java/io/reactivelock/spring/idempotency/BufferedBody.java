@@ -23,8 +23,11 @@ import reactor.core.publisher.Mono;
 /**
  * The buffered body of an idempotent request. An earlier filter, such as Spring Security's CSRF filter, may already
  * have consumed the body as form or multipart data. The request's fingerprint then uses the parsed content.
+ *
+ * @param identity supplies the bytes for the fingerprint
  */
-final class BufferedBody {
+@SuppressWarnings("ArrayRecordComponent") // never compared
+record BufferedBody(byte[] bytes, MediaType type, Supplier<byte[]> identity) {
     private static final byte[] NONE = {};
 
     /** The maximum length according to RFC 2046. It also limits the cost of searching for the boundary. */
@@ -32,16 +35,6 @@ final class BufferedBody {
 
     /** Multipart content is emitted in small buffers, because Spring's parser recurses for each part in a buffer. */
     private static final int SLICE_SIZE = 2048;
-
-    private final byte[] bytes;
-    private final MediaType type;
-    private final Supplier<byte[]> identity;
-
-    private BufferedBody(byte[] bytes, MediaType type, Supplier<byte[]> identity) {
-        this.bytes = bytes;
-        this.type = type;
-        this.identity = identity;
-    }
 
     /** Reads the body within the limits of size, time and memory, or fails with a {@link Problem}. */
     static Mono<BufferedBody> read(ServerWebExchange exchange, IdempotencyOptions options, Intake.Ticket ticket) {
@@ -78,11 +71,6 @@ final class BufferedBody {
             return bytes.length;
         }
         return index > 0 && bytes[index - 1] == '\r' ? index - 1 : index;
-    }
-
-    /** Returns the bytes for the fingerprint. */
-    byte[] identity() {
-        return identity.get();
     }
 
     private static MediaType contentType(HttpHeaders headers) {
@@ -144,10 +132,6 @@ final class BufferedBody {
     }
 
     private static DataBuffer text(String text) {
-        return wrap(text.getBytes(UTF_8));
-    }
-
-    private static DataBuffer wrap(byte[] bytes) {
-        return DefaultDataBufferFactory.sharedInstance.wrap(bytes);
+        return DefaultDataBufferFactory.sharedInstance.wrap(text.getBytes(UTF_8));
     }
 }
