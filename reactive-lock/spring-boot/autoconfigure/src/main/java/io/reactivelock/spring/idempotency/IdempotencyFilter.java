@@ -21,6 +21,7 @@ import org.springframework.web.util.pattern.PathPattern;
 import org.springframework.web.util.pattern.PathPatternParser;
 import org.springframework.web.util.pattern.PatternParseException;
 import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -40,7 +41,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
     private final ApplicationContext beans;
     private final IdempotencyProperties properties;
     private volatile @Nullable Selection selection;
-    private volatile @Nullable Disposable sweep;
+    private volatile Disposable sweep = Disposables.disposed();
 
     /** @param annotated the paths of annotated handlers; other handlers can share them */
     private record Selection(
@@ -159,15 +160,11 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
 
     @Override
     public void stop() {
-        Disposable running = sweep;
-        if (running != null) {
-            running.dispose();
-        }
+        sweep.dispose();
     }
 
     @Override
     public boolean isRunning() {
-        Disposable running = sweep;
-        return running != null && !running.isDisposed();
+        return !sweep.isDisposed();
     }
 }
