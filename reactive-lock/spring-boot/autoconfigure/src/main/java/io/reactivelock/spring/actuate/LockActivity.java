@@ -6,12 +6,12 @@ import io.reactivelock.LockObserver;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
@@ -33,7 +33,6 @@ final class LockActivity implements LockObserver {
     private final Map<Lease, Long> held = new ConcurrentHashMap<>();
 
     private final Map<String, Integer> waiting = new ConcurrentHashMap<>();
-    private final AtomicLong waitingCount = new AtomicLong();
     private final Map<String, GroupActivity> groups = new ConcurrentHashMap<>();
 
     private final Map<String, ObservedJob> jobs = new ConcurrentHashMap<>();
@@ -114,7 +113,7 @@ final class LockActivity implements LockObserver {
     }
 
     long waitingCount() {
-        return Math.max(0, waitingCount.get());
+        return waiting.values().stream().mapToLong(count -> Math.max(0, count)).sum();
     }
 
     @Override
@@ -131,7 +130,6 @@ final class LockActivity implements LockObserver {
     /** Another thread may report the end of a wait before its start, so a count can be negative for a moment. */
     private void count(Acquire acquire, int change) {
         waiting.merge(acquire.name(), change, (before, more) -> before + more == 0 ? null : before + more);
-        waitingCount.addAndGet(change);
     }
 
     @Override
@@ -180,12 +178,9 @@ final class LockActivity implements LockObserver {
     /** Statistics of one lock group. */
     private static final class GroupActivity {
         /** All fields are guarded by {@code this}. */
-        private long acquired;
+        private final Map<AcquireEnd, Long> ends = new EnumMap<>(AcquireEnd.class);
 
-        private long busy;
-        private long timedOut;
-        private long cancelled;
-        private long failed;
+        private long acquired;
         private long released;
         private long lost;
         private @Nullable Instant lastAcquired;
@@ -198,14 +193,9 @@ final class LockActivity implements LockObserver {
         }
 
         synchronized void ended(AcquireEnd end, Instant now) {
-            switch (end) {
-                case BUSY -> {
-                    busy++;
-                    lastBusy = now;
-                }
-                case TIMED_OUT -> timedOut++;
-                case CANCELLED -> cancelled++;
-                case FAILED -> failed++;
+            ends.merge(end, 1L, Long::sum);
+            if (end == AcquireEnd.BUSY) {
+                lastBusy = now;
             }
         }
 
@@ -223,10 +213,10 @@ final class LockActivity implements LockObserver {
             return new GroupSummary(
                     group,
                     acquired,
-                    busy,
-                    timedOut,
-                    cancelled,
-                    failed,
+                    ends.getOrDefault(AcquireEnd.BUSY, 0L),
+                    ends.getOrDefault(AcquireEnd.TIMED_OUT, 0L),
+                    ends.getOrDefault(AcquireEnd.CANCELLED, 0L),
+                    ends.getOrDefault(AcquireEnd.FAILED, 0L),
                     released,
                     lost,
                     lastAcquired,
