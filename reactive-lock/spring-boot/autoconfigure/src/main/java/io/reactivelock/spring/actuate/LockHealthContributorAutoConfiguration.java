@@ -27,22 +27,14 @@ final class LockHealthContributorAutoConfiguration {
     @ConditionalOnMissingBean(name = {"reactiveLockHealthIndicator", "reactiveLockHealthContributor"})
     ReactiveHealthContributor reactiveLockHealthContributor(
             LockActivity activity, ConfigurableListableBeanFactory beans) {
-        return new LockHealthIndicator(new LockHealth(activity, beans));
-    }
-
-    private static final class LockHealthIndicator extends AbstractReactiveHealthIndicator {
-        private final LockHealth health;
-
-        LockHealthIndicator(LockHealth health) {
-            super("Lock backend health check failed");
-            this.health = health;
-        }
-
-        @Override
-        protected Mono<Health> doHealthCheck(Health.Builder builder) {
-            return health.check((failure, details) -> (failure == null ? builder.up() : builder.down(failure))
-                    .withDetails(details)
-                    .build());
-        }
+        LockHealth lockHealth = new LockHealth(activity, beans);
+        return new AbstractReactiveHealthIndicator("Lock backend health check failed") {
+            @Override
+            protected Mono<Health> doHealthCheck(Health.Builder builder) {
+                return lockHealth.check((failure, details) -> (failure == null ? builder.up() : builder.down(failure))
+                        .withDetails(details)
+                        .build());
+            }
+        };
     }
 }
