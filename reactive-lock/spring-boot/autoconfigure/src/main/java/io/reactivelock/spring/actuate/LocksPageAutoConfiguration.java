@@ -7,8 +7,6 @@ import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aot.hint.RuntimeHints;
-import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointExposure;
@@ -20,7 +18,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.env.Environment;
 
 /**
@@ -35,7 +32,6 @@ import org.springframework.core.env.Environment;
         })
 @ConditionalOnClass({ConditionalOnAvailableEndpoint.class, LockPage.class})
 @ConditionalOnBean(LocksEndpoint.class)
-@ImportRuntimeHints(LocksPageAutoConfiguration.Hints.class)
 final class LocksPageAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
@@ -70,13 +66,5 @@ final class LocksPageAutoConfiguration {
 
     private static String applicationName(Environment environment) {
         return environment.getProperty("spring.application.name", "application");
-    }
-
-    /** Native image hints for the page's files. */
-    static final class Hints implements RuntimeHintsRegistrar {
-        @Override
-        public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
-            hints.resources().registerPattern("io/reactivelock/operate/page/*");
-        }
     }
 }
