@@ -99,7 +99,7 @@ public final class RedisLockAutoConfiguration {
     /** Backend on a client with the settings of the application's connection factory, or of its properties. */
     @Configuration(proxyBeanMethods = false)
     @Conditional({LocksRedisUrl.IsUnset.class, RedisLockAutoConfiguration.HasRedis.class})
-    @ImportRuntimeHints({LockRedisClient.Hints.class, RedisDetails.Hints.class})
+    @ImportRuntimeHints(LockRedisClient.Hints.class)
     static class ByApplicationRedis {
         @Bean(destroyMethod = "close")
         LockRedisClient reactiveLockRedisClient(ConfigurableListableBeanFactory beans, Environment environment) {

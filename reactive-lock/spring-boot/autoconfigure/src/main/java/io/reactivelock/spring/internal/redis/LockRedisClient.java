@@ -10,8 +10,10 @@ import io.reactivelock.spring.internal.StartupException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.ExecutableMode;
+import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -88,11 +90,14 @@ public final class LockRedisClient {
                 .build();
     }
 
-    /** Native image hints for the properties, and for the reflection on a connection factory. */
+    /** Native image hints for the properties, the getters of the details, and the reflection on a factory. */
     public static final class Hints implements RuntimeHintsRegistrar {
         @Override
         public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
             BindableRuntimeHintsRegistrar.forTypes(RedisAddress.class).registerHints(hints);
+            RedisDetails.type(classLoader).stream()
+                    .flatMap(details -> Stream.concat(Stream.of(details), Stream.of(details.getClasses())))
+                    .forEach(type -> hints.reflection().registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS));
             hints.reflection()
                     .registerTypeIfPresent(
                             classLoader,

@@ -6,9 +6,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aot.hint.MemberCategory;
-import org.springframework.aot.hint.RuntimeHints;
-import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.util.ClassUtils;
@@ -26,7 +23,7 @@ public record RedisDetails(Class<?> type, Object target) implements RedisService
     public static final String BOOT_3_CLASS =
             "org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails";
 
-    private static Optional<Class<?>> type(@Nullable ClassLoader loader) {
+    static Optional<Class<?>> type(@Nullable ClassLoader loader) {
         return Stream.of(BOOT_4_CLASS, BOOT_3_CLASS)
                 .filter(name -> ClassUtils.isPresent(name, loader))
                 .<Class<?>>map(name -> ClassUtils.resolveClassName(name, loader))
@@ -100,15 +97,5 @@ public record RedisDetails(Class<?> type, Object target) implements RedisService
     private Optional<RedisDetails> part(String getter) {
         return Optional.ofNullable(get(getter, Object.class))
                 .map(part -> new RedisDetails(ClassUtils.getMethod(type, getter).getReturnType(), part));
-    }
-
-    /** Native image hints for the getters. */
-    public static final class Hints implements RuntimeHintsRegistrar {
-        @Override
-        public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
-            type(loader).stream()
-                    .flatMap(details -> Stream.concat(Stream.of(details), Stream.of(details.getClasses())))
-                    .forEach(type -> hints.reflection().registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS));
-        }
     }
 }
