@@ -70,18 +70,6 @@ final class Exchange {
         }
     }
 
-    /** Rolls back a request without a key, whose client still gets the response. */
-    private static final class RolledBack extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
-        private final transient Response response;
-
-        RolledBack(Response response) {
-            super("status " + response.status() + " rolls back", null, false, false);
-            this.response = response;
-        }
-    }
-
     /** @throws Problem if the body does not fit */
     void runOnce(SqlOnce<SqlConnection> once, Intake intake, Attempt attempt) {
         Intake.Ticket ticket = Upload.end(context, intake);
@@ -121,20 +109,18 @@ final class Exchange {
         Future<Response> committed = Futures.start(once.serveWithoutId(Futures.work(transaction -> work(transaction)
                 .compose(answer -> Attempt.commits(options, answer)
                         ? Future.succeededFuture(answer)
-                        : Future.failedFuture(new RolledBack(answer))))));
+                        : Future.failedFuture(new Attempt.Undone())))));
         committed.recover(this::failedWithoutKey).onComplete(result -> finish(result, committed.succeeded()));
     }
 
     private Future<Response> failedWithoutKey(Throwable error) {
-        if (error instanceof RolledBack rolledBack) {
-            return Future.succeededFuture(Attempt.afterRollback(List.of(), rolledBack.response));
-        }
         IdempotentResponse answer = outcome.future().result();
-        // PostgreSQL commits nothing after a failed statement, which the work has turned into this response
-        if (error instanceof FencingGuardException failure
-                && failure.kind() == FencingGuardException.Kind.PERMANENT
-                && answer != null
-                && answer.response().status() >= 400) {
+        // PostgreSQL commits nothing after a failed statement, which the work has turned into its response
+        boolean cannotCommit = error instanceof FencingGuardException failure
+                && failure.kind() == FencingGuardException.Kind.PERMANENT;
+        if (answer != null
+                && (error instanceof Attempt.Undone
+                        || (cannotCommit && answer.response().status() >= 400))) {
             return Future.succeededFuture(Attempt.afterRollback(List.of(), answer.response()));
         }
         return Future.failedFuture(error instanceof Late ? new HttpException(503, error) : error);
