@@ -8,7 +8,6 @@ import io.reactivelock.spring.LockClientCustomizer;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.client.StartUp.LockWarmUp;
 import io.reactivelock.spring.internal.ConditionalOnEnabled;
-import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.StrippingBindHandler;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
@@ -130,11 +129,7 @@ public final class ReactiveLockAutoConfiguration {
     /** Also warms up a client that the application defines. Declared after the client, which its condition needs. */
     @Bean
     @ConditionalOnSingleCandidate(LockClient.class)
-    LockWarmUp reactiveLockWarmUp(
-            ObjectProvider<LockClient> client,
-            ReactiveLockProperties properties,
-            ConfigurableListableBeanFactory beans) {
-        return new LockWarmUp(
-                client::getObject, () -> LockUse.ofLocks(beans), properties.warmUp(), properties.warmUpTimeout());
+    LockWarmUp reactiveLockWarmUp(ConfigurableListableBeanFactory beans, ReactiveLockProperties properties) {
+        return new LockWarmUp(beans, properties.warmUp(), properties.warmUpTimeout());
     }
 }

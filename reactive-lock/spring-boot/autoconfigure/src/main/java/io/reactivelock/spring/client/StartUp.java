@@ -3,6 +3,7 @@ package io.reactivelock.spring.client;
 import io.reactivelock.LockClient;
 import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spring.client.ReactiveLockProperties.WarmUp;
+import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.sql.internal.RetryingExecutor;
 import java.time.Duration;
@@ -10,8 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.context.annotation.ImportSelector;
@@ -63,7 +64,7 @@ final class StartUp {
      * Runner that connects to the backend before the application's own runners start and before it reports ready. On a
      * busy machine, connecting would use up much of the first acquire's wait time.
      */
-    record LockWarmUp(Supplier<LockClient> client, BooleanSupplier isUsed, WarmUp warmUp, Duration timeout)
+    record LockWarmUp(ConfigurableListableBeanFactory beans, WarmUp warmUp, Duration timeout)
             implements ApplicationRunner, Ordered {
         private static final Logger LOG = Loggers.getLogger(LockWarmUp.class);
 
@@ -74,7 +75,7 @@ final class StartUp {
 
         @Override
         public void run(ApplicationArguments arguments) {
-            if (warmUp == WarmUp.REQUIRED || (warmUp == WarmUp.ON && isUsed.getAsBoolean())) {
+            if (warmUp == WarmUp.REQUIRED || (warmUp == WarmUp.ON && LockUse.ofLocks(beans))) {
                 await(connected());
             }
         }
@@ -82,7 +83,7 @@ final class StartUp {
         private Mono<Void> connected() {
             Mono<Void> late = Mono.error(
                     () -> StartupException.unreachable("no connection within " + Texts.duration(timeout), null));
-            return client.get()
+            return beans.getBean(LockClient.class)
                     .connect()
                     .timeout(timeout, late)
                     .onErrorMap(e -> e instanceof StartupException
