@@ -10,6 +10,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * One spelling for equal JSON: no spaces, sorted members, and fixed escapes. Its hash is stored, so it must not change
@@ -74,13 +75,10 @@ public final class CanonicalJson {
             value(value, depth + 1);
             members.add(Map.entry(name.toString(), value.toString()));
         }
-        members.sort(Map.Entry.comparingByKey());
-        out.append('{');
-        for (int i = 0; i < members.size(); i++) {
-            Map.Entry<String, String> member = members.get(i);
-            out.append(i == 0 ? "" : ",").append(member.getKey()).append(':').append(member.getValue());
-        }
-        out.append('}');
+        out.append(members.stream()
+                .sorted(Map.Entry.comparingByKey())
+                .map(member -> member.getKey() + ':' + member.getValue())
+                .collect(Collectors.joining(",", "{", "}")));
     }
 
     private void array(StringBuilder out, int depth) {
