@@ -1,7 +1,10 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
+import io.r2dbc.spi.Connection;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.call.CallRunner;
+import io.reactivelock.fencing.internal.session.Sql;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -9,16 +12,14 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
+import reactor.core.publisher.Mono;
 
 /**
- * Builds the SQL with which {@link TransactionLock} takes PostgreSQL's transaction-level advisory locks for several
+ * Implements one call of {@link TransactionLock} on PostgreSQL. It takes transaction-level advisory locks for several
  * names in one round trip. The SQL fails on a standby, and at isolation levels above READ COMMITTED. All functions are
  * schema-qualified, so {@code search_path} cannot redirect them. Immutable.
- *
- * @param description describes the names in error messages
- * @param keys the distinct lock keys, sorted so that all callers lock in the same order
  */
-record AdvisoryLockSql(String description, List<Long> keys) {
+record AdvisoryLockSql(String description, List<Long> keys) implements NameLock {
     /**
      * A DO block returns nothing, so it leaves its result in a setting. The placeholders are the keys and the locking
      * code.
@@ -82,6 +83,13 @@ record AdvisoryLockSql(String description, List<Long> keys) {
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("SHA-256 is not available", e);
         }
+    }
+
+    @Override
+    public Mono<Boolean> acquire(CallRunner<Connection> runner, Connection connection, Mode mode) {
+        Sql sql = Sql.of(mode.waits() ? waiting(runner.options().lockTimeout().toMillis()) : trying());
+        return runner.inCallerTransaction(
+                connection, description, session -> session.row(sql).map(reply -> Boolean.valueOf(reply.text())));
     }
 
     /**

@@ -2,12 +2,20 @@ package io.reactivelock.fencing.r2dbc.tools;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.r2dbc.spi.Readable;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
+import io.reactivelock.fencing.internal.dialects.Dialects;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
+import io.reactivelock.fencing.internal.mysql.MySqlWaits;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
+import io.reactivelock.sql.internal.MySqlFailure;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -38,10 +46,20 @@ public final class RowLock {
             "\\b(FOR\\s+(NO\\s+KEY\\s+UPDATE|UPDATE|KEY\\s+SHARE|SHARE)|LOCK\\s+IN\\s+SHARE\\s+MODE)\\b",
             Pattern.CASE_INSENSITIVE);
 
-    private final ToolDialect dialect;
+    /** Saves PostgreSQL's {@code lock_timeout} in a custom setting, and overrides it within the transaction. */
+    private static final String SET_TIMEOUT = """
+            SELECT pg_catalog.set_config('fencing_guard.lock_timeout', pg_catalog.current_setting('lock_timeout'), true);
+            SELECT pg_catalog.set_config('lock_timeout', '%d', true)""";
 
-    private RowLock(ToolDialect dialect) {
-        this.dialect = dialect;
+    private static final String RESTORE_TIMEOUT =
+            "SELECT pg_catalog.set_config('lock_timeout', pg_catalog.current_setting('fencing_guard.lock_timeout'), true)";
+
+    private final FencedLeases<Connection> leases;
+    private final boolean isMySql;
+
+    private RowLock(ConnectionFactory pool, FencingGuardOptions options) {
+        this.leases = Dialects.leases(R2dbcPool.runner(pool, options));
+        this.isMySql = R2dbcPool.isMySql(pool);
     }
 
     /**
@@ -62,7 +80,7 @@ public final class RowLock {
      * @return a new instance
      */
     public static RowLock create(ConnectionFactory pool, FencingGuardOptions options) {
-        return new RowLock(ToolDialect.of(pool, options));
+        return new RowLock(pool, options);
     }
 
     /**
@@ -89,13 +107,12 @@ public final class RowLock {
             BiFunction<? super Connection, ? super List<R>, ? extends Publisher<? extends T>> work) {
         requireLocking(sql);
         Objects.requireNonNull(work, "work");
-        return dialect.leases()
-                .inTransaction(
-                        DESCRIPTION,
-                        connection -> this.<R>lock(connection, sql, bind, row)
-                                .filter(rows -> !rows.isEmpty())
-                                .flatMapMany(rows ->
-                                        GuardTransaction.<Connection, T>start(connection, it -> work.apply(it, rows))));
+        return leases.inTransaction(
+                DESCRIPTION,
+                connection -> this.<R>lock(connection, sql, bind, row)
+                        .filter(rows -> !rows.isEmpty())
+                        .flatMapMany(
+                                rows -> GuardTransaction.<Connection, T>start(connection, it -> work.apply(it, rows))));
     }
 
     /**
@@ -124,7 +141,31 @@ public final class RowLock {
                 .concatMap(result -> result.<R>map(row))
                 .collectList();
         // cache() reads the whole reply even after a cancellation, because drivers leak or misread the rest of it.
-        return dialect.lockRows(connection, DESCRIPTION, Mono.defer(rows::cache));
+        Mono<List<R>> select = Mono.defer(rows::cache);
+        return Mono.defer(() -> withLockTimeout(leases.runner().join(connection, DESCRIPTION), select))
+                .onErrorMap(e -> isMappingError(e) ? e : leases.runner().explain(DESCRIPTION, e));
+    }
+
+    /** Runs the user's SELECT under the lock timeout, and restores the previous timeout. */
+    private <T> Mono<T> withLockTimeout(MonitoredSession<?> session, Mono<T> select) {
+        Duration timeout = leases.runner().options().lockTimeout();
+        if (isMySql) {
+            return MySqlWaits.sequential(session, timeout, select);
+        }
+        // The statements are pipelined, and an error in one cancels the others.
+        return Mono.zip(
+                        session.send(SET_TIMEOUT.formatted(timeout.toMillis())),
+                        session.limit(select),
+                        session.send(RESTORE_TIMEOUT))
+                .map(replies -> replies.getT2());
+    }
+
+    /**
+     * Returns whether this is the error of r2dbc-mariadb 1.4 for reading a column as the wrong type. It has no error
+     * number, and would otherwise be translated as a lost connection.
+     */
+    private boolean isMappingError(Throwable error) {
+        return isMySql && error instanceof R2dbcTransientResourceException && MySqlFailure.number(error) == 0;
     }
 
     private static void requireLocking(String sql) {

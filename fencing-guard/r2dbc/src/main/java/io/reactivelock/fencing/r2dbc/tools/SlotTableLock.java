@@ -8,8 +8,6 @@ import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.mysql.MySqlWaits;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
-import io.reactivelock.fencing.r2dbc.tools.ToolDialect.Mode;
-import io.reactivelock.fencing.r2dbc.tools.ToolDialect.NameLock;
 import io.reactivelock.sql.internal.MySqlFailure;
 import java.time.Duration;
 import java.util.Collection;
@@ -31,7 +29,7 @@ import reactor.core.publisher.Mono;
  * holder's commit (T1). The write also makes a replica reject the lock, and lets a cluster with several primaries
  * commit only one of two holders.
  */
-final class SlotTableLock {
+record SlotTableLock(String description, List<Long> keys) implements NameLock {
     /** The number of slots, and the slot of an extra row that proves that the table is filled. No name locks it. */
     private static final int SLOTS = 65_536;
 
@@ -62,19 +60,10 @@ final class SlotTableLock {
      */
     private static final String FILLED = READ.formatted(SLOTS) + " LOCK IN SHARE MODE";
 
-    private final CallRunner<Connection> runner;
-    private final String description;
-    private final List<Long> slots;
-
-    private SlotTableLock(CallRunner<Connection> runner, Collection<String> names) {
-        this.runner = runner;
-        this.description = AdvisoryLockSql.of(names).description();
-        this.slots = names.stream().map(SlotTableLock::slot).distinct().sorted().toList();
-    }
-
-    static NameLock of(CallRunner<Connection> runner, Collection<String> names) {
-        SlotTableLock lock = new SlotTableLock(runner, names);
-        return new NameLock(lock.description, lock.slots, lock::acquire);
+    static SlotTableLock of(Collection<String> names) {
+        return new SlotTableLock(
+                AdvisoryLockSql.of(names).description(),
+                names.stream().map(SlotTableLock::slot).distinct().sorted().toList());
     }
 
     static long slot(String name) {
@@ -92,20 +81,21 @@ final class SlotTableLock {
                         .then());
     }
 
-    private Mono<Boolean> acquire(Connection connection, Mode mode) {
-        if (mode == Mode.TRY_IN_CALLERS && slots.size() > 1) {
+    @Override
+    public Mono<Boolean> acquire(CallRunner<Connection> runner, Connection connection, Mode mode) {
+        if (mode == Mode.TRY_IN_CALLERS && keys.size() > 1) {
             throw new IllegalArgumentException("tryLock takes one name on MySQL and MariaDB, which cannot release a row"
                     + " before the transaction ends; use tryWithLock for the " + description);
         }
+        Duration lockTimeout = runner.options().lockTimeout();
         return runner.inCallerTransaction(
                 connection,
                 description,
-                session -> (mode.waits() ? waitForLock(session, mode) : tryLock(session, mode))
+                session -> (mode.waits() ? waitForLock(session, mode, lockTimeout) : tryLock(session, mode))
                         .onErrorMap(e -> MySqlFailure.number(e) == NO_SUCH_TABLE, this::incompleteTable));
     }
 
-    private Mono<Boolean> waitForLock(MonitoredSession<?> session, Mode mode) {
-        Duration lockTimeout = runner.options().lockTimeout();
+    private Mono<Boolean> waitForLock(MonitoredSession<?> session, Mode mode, Duration lockTimeout) {
         if (mode.isOwn()) {
             return mode == Mode.WAIT_IN_LIMITED
                     ? increment(session)
@@ -122,7 +112,7 @@ final class SlotTableLock {
      */
     private Mono<Boolean> tryLock(MonitoredSession<?> session, Mode mode) {
         return read(session, " FOR UPDATE SKIP LOCKED").flatMap(counters -> {
-            if (counters.size() < slots.size()) {
+            if (counters.size() < keys.size()) {
                 return session.send(FILLED)
                         .flatMap(last -> last.rows().isEmpty() ? Mono.error(incompleteTable(null)) : Mono.just(false));
             }
@@ -156,11 +146,11 @@ final class SlotTableLock {
         return chunks().concatMap(
                         chunk -> session.send(INCREMENT.formatted(chunk)).map(Reply::count))
                 .reduce(0L, Long::sum)
-                .flatMap(rows -> rows == slots.size() ? Mono.just(true) : Mono.error(incompleteTable(null)));
+                .flatMap(rows -> rows == keys.size() ? Mono.just(true) : Mono.error(incompleteTable(null)));
     }
 
     private Flux<String> chunks() {
-        return Flux.fromIterable(slots)
+        return Flux.fromIterable(keys)
                 .buffer(CHUNK_SIZE)
                 .map(chunk -> chunk.stream().map(String::valueOf).collect(Collectors.joining(",")));
     }

@@ -6,8 +6,10 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.NestedWriteCheck;
-import io.reactivelock.fencing.r2dbc.tools.ToolDialect.Mode;
-import io.reactivelock.fencing.r2dbc.tools.ToolDialect.NameLock;
+import io.reactivelock.fencing.internal.dialects.Dialects;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
+import io.reactivelock.fencing.r2dbc.tools.NameLock.Mode;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -35,11 +37,13 @@ import reactor.core.publisher.Mono;
 @CheckReturnValue
 public final class TransactionLock {
     private final ConnectionFactory pool;
-    private final ToolDialect dialect;
+    private final FencedLeases<Connection> leases;
+    private final boolean isMySql;
 
     private TransactionLock(ConnectionFactory pool, FencingGuardOptions options) {
         this.pool = pool;
-        this.dialect = ToolDialect.of(pool, options);
+        this.leases = Dialects.leases(R2dbcPool.runner(pool, options));
+        this.isMySql = R2dbcPool.isMySql(pool);
     }
 
     /**
@@ -71,7 +75,7 @@ public final class TransactionLock {
      * @return completion when the table is complete
      */
     public Mono<Void> createSchema() {
-        return dialect.createLockTable();
+        return isMySql ? SlotTableLock.createSchema(leases.runner()) : Mono.empty();
     }
 
     /**
@@ -101,7 +105,7 @@ public final class TransactionLock {
      */
     public <T> Mono<T> withLock(
             Collection<String> names, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return inTransaction(dialect.nameLock(names), Mode.WAIT_IN_OWN, work);
+        return inTransaction(nameLock(names), Mode.WAIT_IN_OWN, work);
     }
 
     /**
@@ -115,7 +119,7 @@ public final class TransactionLock {
      */
     public <T> Mono<T> tryWithLock(
             Collection<String> names, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return inTransaction(dialect.nameLock(names), Mode.TRY_IN_OWN, work);
+        return inTransaction(nameLock(names), Mode.TRY_IN_OWN, work);
     }
 
     /**
@@ -134,9 +138,8 @@ public final class TransactionLock {
      * @return completion when all are locked
      */
     public Mono<Void> lock(Connection connection, String... names) {
-        return dialect.nameLock(List.of(names))
-                .acquire()
-                .apply(connection, Mode.WAIT_IN_CALLERS)
+        return nameLock(List.of(names))
+                .acquire(leases.runner(), connection, Mode.WAIT_IN_CALLERS)
                 .then();
     }
 
@@ -149,7 +152,12 @@ public final class TransactionLock {
      * @return whether all are locked
      */
     public Mono<Boolean> tryLock(Connection connection, String... names) {
-        return dialect.nameLock(List.of(names)).acquire().apply(connection, Mode.TRY_IN_CALLERS);
+        return nameLock(List.of(names)).acquire(leases.runner(), connection, Mode.TRY_IN_CALLERS);
+    }
+
+    /** Validates the names, and returns their lock without acquiring it. */
+    private NameLock nameLock(Collection<String> names) {
+        return isMySql ? SlotTableLock.of(names) : AdvisoryLockSql.of(names);
     }
 
     /**
@@ -165,13 +173,12 @@ public final class TransactionLock {
                 isRunning ->
                         NestedWriteCheck.<T>mark(pool, keys, GuardTransaction.start(connection, work), isRunning::get),
                 isRunning -> isRunning.set(false));
-        Mono<T> call = dialect.leases()
-                .inLockingTransaction(
-                        locks.description(),
-                        isLimited -> connection -> locks.acquire()
-                                .apply(connection, isLimited && mode.waits() ? Mode.WAIT_IN_LIMITED : mode)
-                                .filter(all -> all)
-                                .flatMapMany(all -> whenLocked.apply(connection)));
+        Mono<T> call = leases.inLockingTransaction(
+                locks.description(),
+                isLimited -> connection -> locks.acquire(
+                                leases.runner(), connection, isLimited && mode.waits() ? Mode.WAIT_IN_LIMITED : mode)
+                        .filter(all -> all)
+                        .flatMapMany(all -> whenLocked.apply(connection)));
         return NestedWriteCheck.rejectInside(pool, keys, locks.description(), call);
     }
 }
