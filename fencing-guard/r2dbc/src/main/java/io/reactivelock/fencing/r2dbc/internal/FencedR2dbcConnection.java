@@ -122,7 +122,7 @@ final class FencedR2dbcConnection {
         return send(request, queue);
     }
 
-    private Flux<Object> send(UserRequest request, RequestQueue target) {
+    Flux<Object> send(UserRequest request, RequestQueue target) {
         return send(request, target, () -> controller.beforeStatement(request.statement()));
     }
 
@@ -166,7 +166,7 @@ final class FencedR2dbcConnection {
         if (transaction.needsStepAfter(statement, isAutoCommit)) {
             return queued.deliver(
                     isBatch
-                            ? SplitBatch.run(request.parts(), DriverKind.of(session), queued, queue, this::send)
+                            ? SplitBatch.run(this, queued, request.parts())
                             : BufferedRequest.run(controller, queued, request, isAutoCommit));
         }
         Origin origin = request.isBound() && !session.pool().isMySql() ? Origin.APPLICATION_LAZY : Origin.APPLICATION;

@@ -2,7 +2,6 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Result;
 import java.util.List;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -28,9 +27,8 @@ final class SplitBatch {
     /** A marker among the results that ends the batch. The subscriber never sees it. */
     private static final Object STOP = new Object();
 
+    private final FencedR2dbcConnection connection;
     private final DriverKind driver;
-    private final BiFunction<UserRequest, RequestQueue, Flux<Object>> send;
-    private final RequestQueue connectionQueue;
 
     /** Orders the parts that run while this batch holds the connection's queue. */
     private final RequestQueue batchQueue = new RequestQueue();
@@ -38,30 +36,18 @@ final class SplitBatch {
     private final Runnable releaseQueue;
     private volatile @Nullable BufferedResult latest;
 
-    private SplitBatch(
-            DriverKind driver,
-            BiFunction<UserRequest, RequestQueue, Flux<Object>> send,
-            RequestQueue connectionQueue,
-            Runnable releaseQueue) {
-        this.driver = driver;
-        this.send = send;
-        this.connectionQueue = connectionQueue;
+    private SplitBatch(FencedR2dbcConnection connection, Runnable releaseQueue) {
+        this.connection = connection;
+        this.driver = DriverKind.of(connection.controller.session);
         this.releaseQueue = releaseQueue;
     }
 
     /**
      * Runs the batch at the head of the connection's queue. Results are buffered regardless of demand, but on
      * PostgreSQL each must be read before the next part starts.
-     *
-     * @param send sends one part through the given queue
      */
-    static Flux<Object> run(
-            List<Supplier<UserRequest>> parts,
-            DriverKind driver,
-            QueuedRequest queued,
-            RequestQueue connectionQueue,
-            BiFunction<UserRequest, RequestQueue, Flux<Object>> send) {
-        return Flux.defer(() -> new SplitBatch(driver, send, connectionQueue, queued.holdQueue()).sendAll(parts))
+    static Flux<Object> run(FencedR2dbcConnection connection, QueuedRequest queued, List<Supplier<UserRequest>> parts) {
+        return Flux.defer(() -> new SplitBatch(connection, queued.holdQueue()).sendAll(parts))
                 .onBackpressureBuffer()
                 .doOnDiscard(Result.class, ReplayedResult::discard);
     }
@@ -79,8 +65,8 @@ final class SplitBatch {
     private Flux<Object> sendPart(UserRequest part, boolean isFirst) {
         boolean holdsQueue = driver == DriverKind.MYSQL;
         latest = null;
-        Flux<Object> results = send.apply(part, isFirst || holdsQueue ? batchQueue : connectionQueue)
-                .doOnNext(result -> latest = ReplayedResult.bufferOf(result));
+        Flux<Object> sent = isFirst || holdsQueue ? connection.send(part, batchQueue) : connection.send(part);
+        Flux<Object> results = sent.doOnNext(result -> latest = ReplayedResult.bufferOf(result));
         return isFirst && !holdsQueue ? results.doOnComplete(this::releaseAfterRunningPart) : results;
     }
 
