@@ -35,16 +35,15 @@ import reactor.core.publisher.Mono;
  *
  * @param <T> the type of the work's values
  */
-public final class GuardedLocking<T> {
+public record GuardedLocking<T>(
+        List<Step<T>> steps,
+        boolean beginsWithTransaction,
+        Function<List<Lease>, ? extends Publisher<? extends T>> work,
+        Recovery<T> recovery) {
     /** A server may keep a lock for each name until the commit, in a table that all its sessions share. */
     private static final int MAX_LOCKS = 100;
 
     private static final int MAX_CAUSES = 32;
-
-    private final List<Step<T>> steps;
-    private final boolean beginsWithTransaction;
-    private final Function<List<Lease>, ? extends Publisher<? extends T>> work;
-    private final Recovery<T> recovery;
 
     /** The {@code withLock} of any API. It must cancel the work before it reports a loss, and pass on a cancellation. */
     @FunctionalInterface
@@ -81,17 +80,6 @@ public final class GuardedLocking<T> {
         public Step {
             Objects.requireNonNull(request, "request");
         }
-    }
-
-    private GuardedLocking(
-            List<Step<T>> steps,
-            boolean beginsWithTransaction,
-            Function<List<Lease>, ? extends Publisher<? extends T>> work,
-            Recovery<T> recovery) {
-        this.steps = steps;
-        this.beginsWithTransaction = beginsWithTransaction;
-        this.work = work;
-        this.recovery = recovery;
     }
 
     /** Returns a call that commits its advances before it calls the work. */
