@@ -3,6 +3,7 @@ package io.reactivelock.fencing.jdbc;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.internal.call.CancelBackoff;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Invocation;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -16,10 +17,9 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Cancels a running statement when one of its leases is lost, so that it releases its row locks. The executing thread
- * passes it to {@link ThreadLeases#shielded}, and closes it afterwards. A cancel request can reach the server before
- * the statement does, so a guard thread repeats the request with growing delays until the statement returns or a
- * request fails. (W2)
+ * Cancels a running statement when one of its leases is lost, so that it releases its row locks. A cancel request can
+ * reach the server before the statement does, so a guard thread repeats the request with growing delays until the
+ * statement returns or a request fails. (W2)
  */
 final class StatementCanceller implements Consumer<BoundLease>, AutoCloseable {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
@@ -41,10 +41,17 @@ final class StatementCanceller implements Consumer<BoundLease>, AutoCloseable {
         this.statement = statement;
     }
 
-    /** Returns a canceller for one execution, or null if the call has no statement to cancel. */
-    static @Nullable StatementCanceller of(
-            List<BoundLease> leases, JdbcSession session, @Nullable Statement statement) {
-        return statement == null ? null : new StatementCanceller(leases, session, statement);
+    /**
+     * Runs an application's call under the session's lock. The loss of a lease cancels {@code running}, if there is
+     * one, and interrupts the thread only after the call.
+     */
+    static @Nullable Object run(
+            List<BoundLease> leases, JdbcSession session, @Nullable Statement running, Invocation call)
+            throws SQLException {
+        try (var canceller = running == null ? null : new StatementCanceller(leases, session, running)) {
+            return ThreadLeases.<@Nullable Object, SQLException>shielded(
+                    canceller, () -> session.<@Nullable Object>locked(call));
+        }
     }
 
     /**

@@ -41,10 +41,8 @@ final class WorkConnection extends ConnectionProxy {
         sql.forEach(barrier::inspect);
         List<BoundLease> leases = ThreadLeases.fencedBy(fence);
         barrier.pendingCalls().setLeaseLostCheck(() -> leases.stream().anyMatch(BoundLease::isLost));
-        Invocation admitted = () -> admitAndRun(call);
-        try (StatementCanceller canceller = StatementCanceller.of(leases, session, running)) {
-            return ThreadLeases.<@Nullable Object, SQLException>shielded(
-                    canceller, () -> session.<@Nullable Object>locked(admitted));
+        try {
+            return StatementCanceller.run(leases, session, running, () -> admitAndRun(call));
         } catch (SQLException e) {
             if (e.getSQLState() == null && !delegate.isClosed()) {
                 // On a thread with a JTA transaction, Agroal refuses every call of a connection that is not enlisted.
