@@ -8,8 +8,7 @@ import reactor.core.publisher.Mono;
 
 /**
  * Tells dead-connection detection whether an application thread is blocked in a JDBC call on one connection. That
- * thread updates it, under the connection's lock if the instance is shared, and the detector reads {@link #needsServer}
- * from its own thread.
+ * thread updates it under the connection's lock, and the detector reads {@link #needsServer} from its own thread.
  */
 final class DriverWait implements PendingCalls.Call {
 

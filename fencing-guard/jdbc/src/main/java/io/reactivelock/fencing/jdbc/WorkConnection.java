@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.internal.session.PendingCalls;
 import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Invocation;
@@ -57,13 +58,10 @@ final class WorkConnection extends ConnectionProxy {
      * call may end the transaction.
      */
     private @Nullable Object admitAndRun(Invocation call) throws SQLException {
-        RequestBarrier.Request request = barrier.admit(null);
-        driverWait.enter();
+        RequestBarrier.Request request = barrier.admit(null).countedAs(PendingCalls.FOR_SERVER);
         try {
-            driverWait.register(barrier.pendingCalls());
             return call.run();
         } finally {
-            driverWait.exit();
             request.end();
         }
     }
@@ -96,22 +94,18 @@ final class WorkConnection extends ConnectionProxy {
         };
     }
 
-    /**
-     * Closes a statement or result set, which may read the remaining rows. It can run concurrently with another call,
-     * so it has its own {@link DriverWait}.
-     */
+    /** Closes a statement or result set, which may read the remaining rows, even during another call. */
     @Override
     @Nullable
     Object closeResource(Invocation call) throws SQLException {
-        DriverWait wait = new DriverWait();
-        wait.enter();
+        if (barrier.isRevoked()) {
+            return super.closeResource(call);
+        }
+        barrier.pendingCalls().begin(PendingCalls.FOR_SERVER);
         try {
-            if (!barrier.isRevoked()) {
-                wait.register(barrier.pendingCalls());
-            }
             return super.closeResource(call);
         } finally {
-            wait.exit();
+            barrier.pendingCalls().end(PendingCalls.FOR_SERVER);
         }
     }
 
