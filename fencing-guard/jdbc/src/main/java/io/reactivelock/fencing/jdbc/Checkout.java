@@ -3,6 +3,7 @@ package io.reactivelock.fencing.jdbc;
 import io.reactivelock.FencingToken;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.fencing.internal.call.SessionState;
+import io.reactivelock.fencing.internal.fence.Advances;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
@@ -11,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One connection that the application has borrowed, with the helpers that live until it is closed.
@@ -87,6 +89,19 @@ record Checkout(
 
     /** Returns the tokens, by lock name, whose fences are not known to have advanced in this connection's database. */
     SortedMap<String, FencingToken> tokensToAdvance(List<BoundLease> held) throws SQLException {
-        return database().tokensToAdvance(this, held);
+        return advances().pending(location(), FencedDatabase.tokensOf(held));
+    }
+
+    /** Records that this connection has shown the tokens of the leases in its fences. */
+    void recordFound(List<BoundLease> held) throws SQLException {
+        advances().recordFound(location(), FencedDatabase.tokensOf(held));
+    }
+
+    private @Nullable String location() throws SQLException {
+        return advances().location(database().pool().address(delegate), sessionState.schema());
+    }
+
+    private Advances advances() throws SQLException {
+        return database().guard().leases().advances();
     }
 }
