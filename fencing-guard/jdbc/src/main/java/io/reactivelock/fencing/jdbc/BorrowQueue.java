@@ -8,9 +8,6 @@ import java.sql.Connection;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
 
 /**
@@ -32,23 +29,19 @@ final class BorrowQueue {
 
     /** Opens a connection unless the {@link Withdrawal} is sent before a thread is free. */
     <T> Mono<T> borrow(Call<T> open) {
-        return Mono.deferContextual(context -> submit(open, leave -> Withdrawal.listen(context, leave)));
+        return Mono.deferContextual(context -> JdbcCalls.on(
+                task -> {
+                    executor.execute(task);
+                    Withdrawal.listen(context, () -> executor.remove(task));
+                },
+                open));
     }
 
     /** Runs a call that closes its own connection, unless the subscriber cancels before a thread is free. */
     <T> Mono<T> run(Call<T> call) {
         return Mono.defer(() -> {
-            Disposable.Swap place = Disposables.swap();
-            return submit(call, place::replace).doOnCancel(place::dispose);
+            Withdrawal withdrawal = new Withdrawal();
+            return borrow(call).contextWrite(withdrawal::putInto).doOnCancel(withdrawal::send);
         });
-    }
-
-    private <T> Mono<T> submit(Call<T> call, Consumer<Disposable> queued) {
-        return JdbcCalls.on(
-                task -> {
-                    executor.execute(task);
-                    queued.accept(() -> executor.remove(task));
-                },
-                call);
     }
 }
