@@ -65,7 +65,7 @@ final class BarrierHandler extends Handle {
         APPLICATION_LAZY
     }
 
-    private BarrierHandler(
+    BarrierHandler(
             Object target,
             RequestBarrier barrier,
             R2dbcSession session,
@@ -135,17 +135,10 @@ final class BarrierHandler extends Handle {
         };
     }
 
-    /** Wraps a publisher that the driver's object {@code owner} has returned, so that the barrier tracks it. */
-    static Flux<Object> track(
-            Object owner,
-            Publisher<?> request,
-            RequestBarrier barrier,
-            R2dbcSession session,
-            Origin origin,
-            boolean isBatch) {
-        BarrierHandler handle = new BarrierHandler(owner, barrier, session, null, origin);
-        handle.isBatch = isBatch;
-        return new TrackedRequest(request, handle);
+    /** Wraps a publisher that the target has returned, so that the barrier tracks it. */
+    Flux<Object> track(Publisher<?> request, boolean isBatch) {
+        this.isBatch = isBatch;
+        return new TrackedRequest(request, this);
     }
 
     /**

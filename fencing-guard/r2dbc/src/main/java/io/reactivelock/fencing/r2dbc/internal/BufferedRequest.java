@@ -200,7 +200,8 @@ final class BufferedRequest {
             return readKey(pending);
         }
         Flux<?> mapped = Flux.defer(() -> delegate.filter(pending::buffer).map((row, columns) -> pending.mapped(row)));
-        Flux<Object> rows = BarrierHandler.track(delegate, mapped, barrier, session, Origin.WORK, /* isBatch= */ false);
+        Flux<Object> rows =
+                new BarrierHandler(delegate, barrier, session, null, Origin.WORK).track(mapped, /* isBatch= */ false);
         Mono<Void> all = request.statement().has(StatementKind.WRITE)
                 ? rows.then()
                 : rows.concatMap(row -> makeRoom().then(Mono.just(row)), 0)

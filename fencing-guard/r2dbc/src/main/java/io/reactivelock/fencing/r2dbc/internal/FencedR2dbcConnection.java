@@ -170,8 +170,8 @@ final class FencedR2dbcConnection {
                             : BufferedRequest.run(controller, queued, request, isAutoCommit));
         }
         Origin origin = request.isBound() && !session.pool().isMySql() ? Origin.APPLICATION_LAZY : Origin.APPLICATION;
-        Flux<Object> tracked = BarrierHandler.track(
-                request.owner(), request.publisher(), transaction.barrier(), session, origin, isBatch);
+        Flux<Object> tracked = new BarrierHandler(request.owner(), transaction.barrier(), session, null, origin)
+                .track(request.publisher(), isBatch);
         Mono<Void> before = isAutoCommit
                 ? transaction.beforeAutoCommitStatement(statement, new TreeMap<>(), Mono.empty())
                 : OptionalSteps.then(
