@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 import io.reactivelock.fencing.internal.call.OptionalSteps;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -18,9 +19,11 @@ import reactor.util.context.ContextView;
  */
 final class QueuedRequest {
     private final MonoSink<Flux<Object>> subscriber;
-    private volatile Runnable releaseQueue = () -> {};
+
+    /** Releases the queue. It does nothing once {@link #holdQueue} has given that task away. */
+    private final AtomicReference<Runnable> releaseQueue = new AtomicReference<>(() -> {});
+
     private volatile boolean isCancelled;
-    private volatile boolean holdsQueue;
 
     QueuedRequest(MonoSink<Flux<Object>> subscriber) {
         this.subscriber = subscriber;
@@ -35,7 +38,7 @@ final class QueuedRequest {
     void enqueue(RequestQueue queue, Function<QueuedRequest, Mono<Void>> prepare) {
         subscriber.onCancel(() -> isCancelled = true);
         queue.acquire(release -> {
-            releaseQueue = release;
+            releaseQueue.set(release);
             Mono<Void> steps;
             try {
                 steps = isCancelled ? Mono.empty() : prepare.apply(this);
@@ -67,13 +70,10 @@ final class QueuedRequest {
 
     /** Keeps later requests waiting, and returns the action that lets them start. Call it during {@link #deliver}. */
     Runnable holdQueue() {
-        holdsQueue = true;
-        return releaseQueue;
+        return releaseQueue.getAndSet(() -> {});
     }
 
     private void end() {
-        if (!holdsQueue) {
-            releaseQueue.run();
-        }
+        releaseQueue.get().run();
     }
 }
