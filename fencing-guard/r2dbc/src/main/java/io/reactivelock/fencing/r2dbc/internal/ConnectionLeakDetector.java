@@ -38,11 +38,8 @@ final class ConnectionLeakDetector {
     }
 
     /** Starts the periodic checks, and subscribes to {@code close} when one of them finds a leak. */
-    void start(
-            ReplyTimeouts sharedTimer,
-            FencedLeases.Chain<?> leases,
-            TransactionController controller,
-            Mono<Void> close) {
+    void start(ReplyTimeouts sharedTimer, TransactionController controller, Mono<Void> close) {
+        FencedLeases.Chain<?> leases = controller.leases(); // those of the checkout; others may join later
         timer.update(sharedTimer.startLater(() -> Flux.interval(Duration.ZERO, IDLE_TIME)
                 .onBackpressureDrop()
                 .filter(tick -> isUnused(controller.isBusy()) && leases.hasEnded())

@@ -80,7 +80,7 @@ final class FencedR2dbcConnection {
         this.controller = new TransactionController(delegate, leases);
         this.isManagedByFramework = leakTimer != null;
         if (leakTimer != null) {
-            leakDetector.start(leakTimer, leases, controller, closing);
+            leakDetector.start(leakTimer, controller, closing);
         }
     }
 
