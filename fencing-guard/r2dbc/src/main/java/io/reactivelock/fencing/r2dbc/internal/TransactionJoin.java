@@ -22,15 +22,9 @@ import reactor.util.context.Context;
  * Makes a transaction that a framework has already begun check one more lease. The fence advances on another
  * connection, and the transaction's snapshot must show that. Thread-safe. (E25)
  */
-public final class TransactionJoin {
-    private final SqlGuard<Connection> guard;
-    private final Lease lease;
-    private final SortedMap<String, FencingToken> tokens;
-
+public record TransactionJoin(SqlGuard<Connection> guard, Lease lease, SortedMap<String, FencingToken> tokens) {
     TransactionJoin(SqlGuard<Connection> guard, Lease lease) {
-        this.guard = guard;
-        this.lease = lease;
-        this.tokens = LockFence.tokensOf(List.of(lease));
+        this(guard, lease, LockFence.tokensOf(List.of(lease)));
     }
 
     /** Advances the fence unless that has happened, or the lease is shared. */
