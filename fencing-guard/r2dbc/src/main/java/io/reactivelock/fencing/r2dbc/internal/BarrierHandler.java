@@ -10,7 +10,9 @@ import io.reactivelock.fencing.internal.session.HandleType;
 import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -149,6 +151,11 @@ final class BarrierHandler extends Handle {
         return barrier.isRevoked() && method.getDeclaringClass() == Connection.class
                 ? PooledConnections.unwrap(connection)
                 : connection;
+    }
+
+    /** Returns the invocation handler of a dynamic proxy, or null for any other object. */
+    static @Nullable InvocationHandler handlerOf(Object object) {
+        return object instanceof Proxy ? Proxy.getInvocationHandler(object) : null;
     }
 
     /** Returns the replacement as a Mono if the original is one, because drivers' interfaces declare Mono or Flux. */

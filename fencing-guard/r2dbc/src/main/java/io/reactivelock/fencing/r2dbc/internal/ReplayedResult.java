@@ -9,7 +9,6 @@ import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.r2dbc.internal.BufferedResult.BufferedSegment;
 import java.lang.ref.Reference;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -62,10 +61,7 @@ final class ReplayedResult extends Handle {
 
     /** Returns the buffer of a replayed result, or null for any other object. */
     static @Nullable BufferedResult bufferOf(Object result) {
-        return Proxy.isProxyClass(result.getClass())
-                        && Proxy.getInvocationHandler(result) instanceof ReplayedResult replayed
-                ? replayed.result
-                : null;
+        return BarrierHandler.handlerOf(result) instanceof ReplayedResult replayed ? replayed.result : null;
     }
 
     /** Frees a result that a cancelled subscriber has never received. */

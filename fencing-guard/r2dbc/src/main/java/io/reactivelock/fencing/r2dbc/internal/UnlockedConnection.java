@@ -9,7 +9,6 @@ import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -78,7 +77,7 @@ final class UnlockedConnection implements InvocationHandler {
 
     /** Returns the instance behind any number of wrappers, or null if there is none. */
     static @Nullable UnlockedConnection behind(Connection connection) {
-        if (connection instanceof Proxy && Proxy.getInvocationHandler(connection) instanceof UnlockedConnection own) {
+        if (BarrierHandler.handlerOf(connection) instanceof UnlockedConnection own) {
             return own;
         }
         return connection instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof Connection inner
