@@ -63,6 +63,7 @@ final class FencedConnectionHandler extends Handle {
             return recorded == null ? callOther(method, arguments) : callStatement(recorded, method, arguments);
         }
         TransactionController controller = connection.controller;
+        Connection receiver = BarrierHandler.receiver(delegate, method, controller.barrier());
         return switch (name) {
             case "beginTransaction" ->
                 connection.begin(arguments == null ? null : (TransactionDefinition) arguments[0]);
@@ -77,8 +78,7 @@ final class FencedConnectionHandler extends Handle {
                 yield BarrierHandler.withTypeOf(validated, connection.createSavepoint(String.valueOf(arguments[0])));
             }
             case "setTransactionIsolationLevel" -> {
-                Publisher<?> request = (Publisher<?>)
-                        method.invoke(BarrierHandler.receiver(delegate, method, controller.barrier()), arguments);
+                Publisher<?> request = (Publisher<?>) method.invoke(receiver, arguments);
                 yield BarrierHandler.withTypeOf(request, connection.setIsolation(request));
             }
             case "close" -> connection.close();
@@ -86,8 +86,7 @@ final class FencedConnectionHandler extends Handle {
             case "cancelRequest" -> connection.cancelRequest((Publisher<?>) method.invoke(target, arguments));
             case "getNotifications" -> method.invoke(target, arguments);
             case "createStatement" -> {
-                Object created =
-                        method.invoke(BarrierHandler.receiver(delegate, method, controller.barrier()), arguments);
+                Object created = method.invoke(receiver, arguments);
                 RecordedStatement calls = new RecordedStatement(connection, String.valueOf(arguments[0]));
                 yield new FencedConnectionHandler(created, connection, UserStatement.NONE, calls)
                         .proxy(BarrierHandler.INTERFACES);
@@ -96,8 +95,7 @@ final class FencedConnectionHandler extends Handle {
                 if (name.equals("rollbackTransactionToSavepoint")) {
                     controller.current().fence().afterSavepointRollback();
                 }
-                Object value =
-                        method.invoke(BarrierHandler.receiver(delegate, method, controller.barrier()), arguments);
+                Object value = method.invoke(receiver, arguments);
                 Object wrapped = wrap(value, name.equals("copyIn") ? UserStatement.WRITING : UserStatement.NONE);
                 if (BarrierHandler.canReturn(wrapped, method, arguments)) {
                     yield wrapped;
