@@ -17,7 +17,7 @@ class MySqlFenceSqlTest {
         MySqlFenceSql sql = new MySqlFenceSql(FencingGuardOptions.defaults());
         TreeMap<String, FencingToken> tokens = new TreeMap<>();
         for (int i = 0; i < leases; i++) {
-            tokens.put("item:" + i, new FencingToken(FenceLimits.MAX_TOKEN + 1, Holder.random()));
+            tokens.put("item:" + i, new FencingToken(FenceLimits.MAX_TOKEN + 1, new Holder(1, 2)));
         }
 
         assertThatIllegalArgumentException()
