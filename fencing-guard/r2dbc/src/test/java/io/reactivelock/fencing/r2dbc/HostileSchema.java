@@ -33,7 +33,6 @@ public final class HostileSchema {
             "fencing_guard_operation_name(varchar)",
             "fencing_guard_remember_v1(varchar, varchar, varchar)",
             "fencing_guard_forget(interval, bigint)",
-            "fencing_guard_check_all_v1(varchar[], bigint[], varchar[], integer, integer)",
             "fencing_guard_holds(varchar)",
             "fencing_guard_explain_refusal_v1(varchar, bigint, varchar)",
             "fencing_guard_enforce(regclass, varchar, integer)",

@@ -23,7 +23,6 @@ final class FenceSql {
             fencing_guard3_advance_v1(text,int8,text,int4,bool)
             fencing_guard_advance_prepared_v1(text,int8,text,int4,bool)
             fencing_guard_check_v1(text,int8,text,int4,int4)
-            fencing_guard_check_all_v1(text[],int8[],text[],int4,int4)
             fencing_guard_check_once_v1(text,int8,text,text,int4,int4)
             fencing_guard_confirm_v1(text,int8,text)
             fencing_guard_end_stuck_v1(text,int8)
@@ -117,9 +116,11 @@ final class FenceSql {
     static final String FORGET =
             "SELECT fencing_guard_forget(pg_catalog.make_interval(secs => $1::pg_catalog.int8), $2::pg_catalog.int4)";
 
-    /** Like {@link #CHECK}, with arrays. */
-    static final String CHECK_ALL = "SELECT fencing_guard_check_all_v1($1::pg_catalog.text[], $2::pg_catalog.int8[],"
-            + " $3::pg_catalog.text[], $4::pg_catalog.int4, $5::pg_catalog.int4)";
+    /** Like {@link #CHECK}, with arrays. It locks the fences in their order, which all callers share. (E15) */
+    static final String CHECK_ALL = """
+            SELECT FROM ROWS FROM (pg_catalog.unnest($1::pg_catalog.text[]), pg_catalog.unnest($2::pg_catalog.int8[]),
+                pg_catalog.unnest($3::pg_catalog.text[])) AS presented (resource, token, holder)
+            WHERE fencing_guard_check_v1(resource, token, holder, $4::pg_catalog.int4, $5::pg_catalog.int4) ISNULL""";
 
     /**
      * Commits, but fails unless this transaction has passed a check. A plain COMMIT would silently roll back an aborted
