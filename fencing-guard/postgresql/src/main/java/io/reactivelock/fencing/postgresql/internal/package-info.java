@@ -1,5 +1,5 @@
 /**
- * Loads the guard's script for PostgreSQL, and validates the names that it can store. The calls of its routines are in
+ * Loads the guard's script for PostgreSQL. The calls of its routines are in
  * {@code io.reactivelock.fencing.internal.postgresql}. This package is not API: it changes without notice.
  */
 @NullMarked

@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal.mysql;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
+import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.fencing.internal.session.Sql;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -20,7 +21,7 @@ record MySqlTable(String database, String name) {
 
     /** Parses a name as in SQL: {@code stock}, {@code shop.stock}, or with backticks. */
     static MySqlTable parse(String table) {
-        MySqlArguments.requireName("table", table);
+        FenceLimits.requireName("table", table);
         Matcher parts = QUALIFIED.matcher(table);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
