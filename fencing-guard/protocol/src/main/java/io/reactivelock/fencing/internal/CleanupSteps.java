@@ -3,6 +3,7 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.call.CallRunner;
+import io.reactivelock.fencing.internal.call.DatabaseErrors;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.Isolation;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
@@ -32,8 +33,9 @@ record CleanupSteps(CallRunner<?> runner, CleanupSql sql, String description) {
     }
 
     private Throwable translate(Throwable error) {
-        if (!sql.lacksPrivilege(error)) {
-            return runner.dialect().errors().translateGuardError(description, Stage.OPEN, error);
+        DatabaseErrors errors = runner.dialect().errors();
+        if (!errors.lacksPrivilege(error)) {
+            return errors.translateGuardError(description, Stage.OPEN, error);
         }
         String message = description + ": " + error.getMessage() + "; have an administrator run " + sql.grants();
         return new FencingGuardException(Kind.PERMANENT, message, error);

@@ -1,6 +1,8 @@
 package io.reactivelock.fencing.internal.call;
 
 import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 
 /**
@@ -29,4 +31,25 @@ public interface DatabaseErrors {
 
     /** Returns whether a driver's error means that the session has not found one of the guard's tables or routines. */
     boolean lacksGuard(Throwable error);
+
+    /** Returns whether a driver's error reports a missing privilege. */
+    boolean lacksPrivilege(Throwable error);
+
+    /** Returns whether a driver's error reports that a statement has waited for a lock until the lock timeout. */
+    boolean isLockTimeout(Throwable error);
+
+    /**
+     * Translates the lock timeout of a statement that waits only for a fence, and names the cause. Call it before
+     * {@link #translateGuardError}.
+     */
+    default Throwable ofFence(String description, Throwable error) {
+        String message = description + ": an earlier holder's transaction is still open on this resource; try again ("
+                + error.getMessage() + ")";
+        return isLockTimeout(error) ? new FencingGuardException(Kind.TRANSIENT, message, error) : error;
+    }
+
+    /** Translates the lock timeout of an operation id's insert. Call it before {@link #translateGuardError}. */
+    default Throwable ofOperation(String description, Throwable error) {
+        return isLockTimeout(error) ? FencingGuardException.stillRunning(description, error) : error;
+    }
 }

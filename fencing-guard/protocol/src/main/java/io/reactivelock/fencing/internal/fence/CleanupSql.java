@@ -38,9 +38,6 @@ public interface CleanupSql {
     /** Returns the statement that resets the age of a fence, or of the floor row for the empty name. */
     String refresh(String name);
 
-    /** Tells whether a driver's error reports a missing privilege. */
-    boolean lacksPrivilege(Throwable error);
-
     /** Returns the GRANT statements that a cleanup needs in addition to those of a guarded write. */
     String grants();
 }

@@ -3,9 +3,7 @@ package io.reactivelock.fencing.internal.postgresql;
 import io.reactivelock.fencing.internal.fence.CleanupSql;
 
 /** Builds the statements of a cleanup. Their arguments are literals, so a pooler needs no prepared statements. */
-record PostgresCleanupSql(PostgresDialect dialect) implements CleanupSql {
-    private static final String INSUFFICIENT_PRIVILEGE = "42501";
-
+record PostgresCleanupSql() implements CleanupSql {
     @Override
     public String probe() {
         return "DELETE FROM fencing_guard WHERE false";
@@ -72,11 +70,6 @@ record PostgresCleanupSql(PostgresDialect dialect) implements CleanupSql {
 
     private static String cutoff(long age) {
         return "pg_catalog.now() OPERATOR(pg_catalog.-) pg_catalog.make_interval(secs => " + age + ")";
-    }
-
-    @Override
-    public boolean lacksPrivilege(Throwable error) {
-        return INSUFFICIENT_PRIVILEGE.equals(dialect.state(error));
     }
 
     @Override

@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
  * Errors that do not concern the guard are returned unchanged.
  *
  * <p>Immutable.
+ *
+ * @param states returns the SQLSTATE of an error: {@link FenceErrors#LOST} if the connection or the reply was lost, and
+ *     null if the error comes from neither the database nor the network
  */
-public final class PostgresErrors implements DatabaseErrors {
+public record PostgresErrors(Function<Throwable, @Nullable String> states) implements DatabaseErrors {
     /** The message of {@code fencing_guard_stale}. A resource can contain any character. */
     private static final Pattern STALE =
             Pattern.compile("token (\\d+) of resource \"(.*)\" is stale: the highest is (\\d+)", Pattern.DOTALL);
@@ -40,7 +43,7 @@ public final class PostgresErrors implements DatabaseErrors {
     /** The server closed an idle connection or refused a new one: idle timeouts or start-up. */
     private static final Set<String> CLOSED_IDLE = Set.of("25P03", "57P03", "57P05");
 
-    private static final String LOCK_TIMEOUT = "55P03";
+    static final String LOCK_TIMEOUT = "55P03";
 
     /** Usually a reply of the server, but a proxy also sends it after losing its server. */
     private static final String PROTOCOL_VIOLATION = "08P01";
@@ -48,18 +51,6 @@ public final class PostgresErrors implements DatabaseErrors {
     private static final String CHECK_SERVER = "; check the pool's address and that the server is running";
     private static final String TRY_AGAIN = "; try again";
     private static final String CHECK_DATA = "; check the data before you repeat a write";
-
-    private final Function<Throwable, @Nullable String> states;
-
-    /**
-     * Creates a translator for the errors of one driver.
-     *
-     * @param states returns the SQLSTATE of an error: {@link FenceErrors#LOST} if the connection or the reply was lost,
-     *     and null if the error comes from neither the database nor the network
-     */
-    public PostgresErrors(Function<Throwable, @Nullable String> states) {
-        this.states = states;
-    }
 
     /**
      * Translates a failure to get a connection, including the errors of a pool.
@@ -91,40 +82,9 @@ public final class PostgresErrors implements DatabaseErrors {
                 : translated;
     }
 
-    /**
-     * Translates the lock timeout of a statement that waits only for a fence, and names the cause. Call it before
-     * {@link #translateGuardError}.
-     *
-     * @param what the description of the operation
-     * @param error any error
-     * @return the guard's exception for a lock timeout, otherwise the error itself
-     */
-    public Throwable ofFence(String what, Throwable error) {
-        return LOCK_TIMEOUT.equals(states.apply(error))
-                ? failed(
-                        what,
-                        Kind.TRANSIENT,
-                        "an earlier holder's transaction is still open on this resource; try again ("
-                                + error.getMessage() + ")",
-                        error)
-                : error;
-    }
-
     /** Translates any error of the guard's own check, which waits only for a fence and precedes the commit. */
     Throwable ofCheck(String what, Throwable error) {
         return translateGuardError(what, Stage.OPEN, ofFence(what, error));
-    }
-
-    /**
-     * Translates the lock timeout of {@link FenceSql#ONCE}. Call it before {@link #translateGuardError}.
-     *
-     * @param what the description of the operation
-     * @param error any error
-     * @return an exception that {@linkplain FencingGuardException#isStillRunning() reports a running attempt}, or the
-     *     error itself
-     */
-    public Throwable ofOperation(String what, Throwable error) {
-        return LOCK_TIMEOUT.equals(states.apply(error)) ? FencingGuardException.stillRunning(what, error) : error;
     }
 
     /**
@@ -186,15 +146,14 @@ public final class PostgresErrors implements DatabaseErrors {
         return "25006".equals(states.apply(error)) || (cause != null && "25006".equals(states.apply(cause)));
     }
 
-    /**
-     * Tells whether a statement waited for a lock until the lock timeout.
-     *
-     * @param translated an error that this class has translated
-     * @return whether its direct cause has SQLSTATE 55P03
-     */
-    public boolean isLockTimeout(Throwable translated) {
-        Throwable cause = translated.getCause();
-        return cause != null && LOCK_TIMEOUT.equals(states.apply(cause));
+    @Override
+    public boolean lacksPrivilege(Throwable error) {
+        return "42501".equals(states.apply(error));
+    }
+
+    @Override
+    public boolean isLockTimeout(Throwable error) {
+        return LOCK_TIMEOUT.equals(states.apply(error));
     }
 
     /**
