@@ -1,7 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.fence.TransactionFence.AfterStatement;
 import io.reactivelock.fencing.internal.mysql.MySqlLeaseChecker.OpenTransaction;
 import io.reactivelock.fencing.internal.text.StatementKind;
@@ -34,20 +33,13 @@ import reactor.core.publisher.Mono;
  * Its calls never overlap.
  */
 final class MySqlAutoCommitEmulation {
-    private final MonitoredSession<?> session;
     private final MySqlLeaseChecker calls;
-    private final MySqlAutoCommitLog warnings;
-    private final String description;
 
     /** The session's counters as last read ahead of a statement, or zeros if no statement has needed them. */
     private volatile MySqlTransactionCounts before = new MySqlTransactionCounts(0, 0, 0);
 
-    MySqlAutoCommitEmulation(
-            MonitoredSession<?> session, MySqlLeaseChecker calls, MySqlAutoCommitLog warnings, String description) {
-        this.session = session;
+    MySqlAutoCommitEmulation(MySqlLeaseChecker calls) {
         this.calls = calls;
-        this.warnings = warnings;
-        this.description = description;
     }
 
     /** Tells whether a statement can commit. That includes BEGIN, which commits the open transaction. */
@@ -72,7 +64,7 @@ final class MySqlAutoCommitEmulation {
         if (needsCheck(statement)) {
             return statement.mayWrite() || statement.isSeveral() ? count() : Mono.empty();
         }
-        return statement.isSeveral() ? session.send(MySqlLeaseChecker.SAVEPOINT).then() : Mono.empty();
+        return statement.isSeveral() ? calls.setSavepoint() : Mono.empty();
     }
 
     /**
@@ -83,7 +75,7 @@ final class MySqlAutoCommitEmulation {
     }
 
     private Mono<Void> count() {
-        return MySqlTransactionCounts.of(session)
+        return MySqlTransactionCounts.of(calls.monitored())
                 .doOnNext(counts -> before = counts)
                 .then();
     }
@@ -141,12 +133,13 @@ final class MySqlAutoCommitEmulation {
         if (open == OpenTransaction.NONE && !isHiddenCall) {
             return Mono.just(AfterStatement.LEAVE);
         }
-        return MySqlTransactionCounts.of(session).map(now -> {
+        return MySqlTransactionCounts.of(calls.monitored()).map(now -> {
             MySqlTransactionCounts all = now.since(before);
             MySqlTransactionCounts sent =
                     open == OpenTransaction.NONE ? all.since(MySqlTransactionCounts.OF_LEAVING) : all;
             if (isHiddenCall && sent.rollbacks() > sent.begins()) {
-                warnings.mayDiffer(description); // a ROLLBACK that does nothing in auto-commit has undone writes here
+                // a ROLLBACK that does nothing in auto-commit has undone writes here
+                MySqlAutoCommitLog.mayDiffer(calls.description());
             }
             return open == OpenTransaction.NONE
                     ? AfterStatement.LEAVE
@@ -167,22 +160,22 @@ final class MySqlAutoCommitEmulation {
             return AfterStatement.STAY;
         }
         if (isHidden) {
-            warnings.mayDiffer(description);
+            MySqlAutoCommitLog.mayDiffer(calls.description());
             return hasFailed ? AfterStatement.LEAVE : AfterStatement.COMMIT;
         }
-        warnings.keptOpen(description);
+        MySqlAutoCommitLog.keptOpen(calls.description());
         return AfterStatement.STAY;
     }
 
     private FencingGuardException undone() {
         String message =
                 "the server has rolled back all statements of this batch or text, as after a deadlock; try" + " again";
-        return MySqlErrors.retryable(description, message, null);
+        return MySqlErrors.retryable(calls.description(), message, null);
     }
 
     private FencingGuardException partlyCommitted() {
         String message = "the batch has failed after the guard's transaction had ended, so only some of its statements"
                 + " may be committed; read the data, and send procedures, DDL and COMMIT outside a batch";
-        return MySqlErrors.unknown(description, message, null);
+        return MySqlErrors.unknown(calls.description(), message, null);
     }
 }

@@ -24,7 +24,7 @@ final class MySqlAutoCommitLog {
     }
 
     /** Warns that a procedure or script may have had another effect than in real auto-commit mode. */
-    void mayDiffer(String description) {
+    static void mayDiffer(String description) {
         warn(description
                 + ": a procedure or script has ended the guard's transaction in a way that can store other rows than"
                 + " auto-commit. It has rolled back without a BEGIN, or has gone on after its COMMIT. Check its writes,"
@@ -32,7 +32,7 @@ final class MySqlAutoCommitLog {
     }
 
     /** Warns that the guard has kept a transaction open which the plain session may not have. */
-    void keptOpen(String description) {
+    static void keptOpen(String description) {
         warn(description
                 + ": a procedure or script has ended the transaction that your code began, and has then gone on. The"
                 + " guard cannot tell whether it has left a transaction of its own, so the later statements wait for"
