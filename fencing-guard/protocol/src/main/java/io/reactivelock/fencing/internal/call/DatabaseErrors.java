@@ -27,7 +27,9 @@ public interface DatabaseErrors {
     boolean isLost(Throwable error);
 
     /** Returns whether an error reports a transaction that the guard did not begin. PostgreSQL has no such error. */
-    boolean isForeignTransaction(Throwable error);
+    default boolean isForeignTransaction(Throwable error) {
+        return false;
+    }
 
     /** Returns whether a driver's error means that the session has not found one of the guard's tables or routines. */
     boolean lacksGuard(Throwable error);

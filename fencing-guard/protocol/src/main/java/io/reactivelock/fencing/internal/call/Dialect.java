@@ -81,8 +81,9 @@ public interface Dialect {
      * Replaces MySQL's {@code ROW_COUNT()} with {@code rows}. Returns null if the SQL needs a count that cannot be
      * restored.
      */
-    @Nullable
-    String withRowCount(String sql, long rows);
+    default @Nullable String withRowCount(String sql, long rows) {
+        return sql;
+    }
 
     /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
     Mono<String> locate(MonitoredSession<?> monitored);

@@ -121,12 +121,6 @@ public record PostgresErrors(Function<Throwable, @Nullable String> states) imple
         return isLost(error);
     }
 
-    /** Returns false: a second BEGIN causes only a warning, which {@link PostgresDialect} detects. */
-    @Override
-    public boolean isForeignTransaction(Throwable error) {
-        return false;
-    }
-
     @Override
     public boolean lacksGuard(Throwable error) {
         String state = states.apply(error);
