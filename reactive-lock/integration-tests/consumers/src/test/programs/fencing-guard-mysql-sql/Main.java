@@ -3,6 +3,6 @@ import java.util.List;
 
 class Main {
     public static void main(String[] arguments) throws Exception {
-        System.out.println("held " + MySqlSchema.load().create(List.of()).size() + " statements");
+        System.out.println("held " + new MySqlSchema().create(List.of()).size() + " statements");
     }
 }
