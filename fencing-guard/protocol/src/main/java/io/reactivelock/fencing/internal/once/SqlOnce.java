@@ -204,7 +204,9 @@ public record SqlOnce<C>(
                     runner().dialect().unfenced(id.description(), level).commit());
             return leases.run(plan, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
                     .onErrorResume(
-                            e -> start.get() == null && retries > 0 && operations().isOvertaken(e),
+                            e -> start.get() == null
+                                    && retries > 0
+                                    && operations().isOvertaken(e),
                             e -> inNewTransaction(id, level, retries - 1, work));
         });
     }
