@@ -6,12 +6,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/**
- * The leases that a {@link MultiLock} holds while its work runs. Thread-safe.
- *
- * @param leases the lease of each lock, in the order of acquisition
- */
-public record HeldLocks(List<Lease> leases) {
+/** The leases that a {@link MultiLock} holds while its work runs. Thread-safe. */
+public final class HeldLocks {
+    private final List<Lease> leases;
+
+    HeldLocks(List<Lease> leases) {
+        this.leases = leases;
+    }
+
+    /** {@return the lease of each lock, in the order of acquisition} */
+    public List<Lease> leases() {
+        return leases;
+    }
+
     /**
      * {@return the fencing token of each lock by lock name} A guard's {@code check} accepts this map.
      */
