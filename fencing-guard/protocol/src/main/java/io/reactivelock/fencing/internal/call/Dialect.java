@@ -89,10 +89,9 @@ public interface Dialect {
     Mono<String> locate(MonitoredSession<?> monitored);
 
     /**
-     * Finds out which routines are installed, for an entry check that no {@link #locate} of this dialect has preceded.
-     * A dialect that can retry after a missing routine need not query.
+     * Finds out how routines may be called, as behind a pooler, for an entry check that no {@link #locate} has preceded.
      */
-    default Mono<Void> learnVersion(MonitoredSession<?> monitored) {
+    default Mono<Void> learnCallStyle(MonitoredSession<?> monitored) {
         return Mono.empty();
     }
 

@@ -106,7 +106,7 @@ public final class SchemaLocator {
         if (known != null) {
             use(known, monitored, state);
             // R2DBC guards of one factory share this object, so this guard's dialect may not know the schema yet.
-            Mono<Void> query = dialect.learnVersion(monitored);
+            Mono<Void> query = dialect.learnCallStyle(monitored);
             return OptionalSteps.isNothing(query)
                     ? query
                     : query.onErrorMap(e -> dialect.errors().translateGuardError(description, Stage.OPEN, e));
