@@ -267,7 +267,7 @@ public final class LeaderElection {
 
         Setbacks(LockRequest request) {
             this.request = request;
-            this.failures = warning(request, "cannot campaign and will retry");
+            this.failures = warning(request, "cannot campaign and will retry with growing pauses");
         }
 
         Mono<?> beforeNextCampaign(Throwable end) {
