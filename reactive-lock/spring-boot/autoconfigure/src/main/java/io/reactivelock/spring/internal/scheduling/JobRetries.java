@@ -119,8 +119,9 @@ public record JobRetries(
             }
         }
 
+        @SuppressWarnings("ReferenceEquality") // two jobs can have equal components
         boolean belongsTo(JobRetries retries) {
-            return JobRetries.this.equals(retries);
+            return JobRetries.this == retries;
         }
 
         @Nullable
