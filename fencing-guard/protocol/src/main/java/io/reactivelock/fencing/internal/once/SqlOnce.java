@@ -44,7 +44,7 @@ public record SqlOnce<C>(
     public SqlOnce(CallRunner<C> runner, String consumer, boolean translatesConnectionLoss) {
         Duration lockTimeout = runner.options().lockTimeout();
         this(Dialects.leases(runner), consumer, translatesConnectionLoss, lockTimeout, FenceLimits.MAX_RESULT);
-        leases.fences().requireName("resource", consumer);
+        leases().fences().requireName("resource", consumer);
     }
 
     public SqlOnce<C> maxWait(Duration value) {
