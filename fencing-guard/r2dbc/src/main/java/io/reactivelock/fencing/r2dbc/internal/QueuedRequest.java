@@ -1,7 +1,6 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 import io.reactivelock.fencing.internal.call.OptionalSteps;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -19,11 +18,9 @@ import reactor.util.context.ContextView;
  */
 final class QueuedRequest {
     private final MonoSink<Flux<Object>> subscriber;
-
-    /** Releases the queue. It does nothing once {@link #holdQueue} has given that task away. */
-    private final AtomicReference<Runnable> releaseQueue = new AtomicReference<>(() -> {});
-
+    private volatile Runnable releaseQueue = () -> {};
     private volatile boolean isCancelled;
+    private volatile boolean holdsQueue;
 
     QueuedRequest(MonoSink<Flux<Object>> subscriber) {
         this.subscriber = subscriber;
@@ -38,7 +35,7 @@ final class QueuedRequest {
     void enqueue(RequestQueue queue, Function<QueuedRequest, Mono<Void>> prepare) {
         subscriber.onCancel(() -> isCancelled = true);
         queue.acquire(release -> {
-            releaseQueue.set(release);
+            releaseQueue = release;
             Mono<Void> steps;
             try {
                 steps = isCancelled ? Mono.empty() : prepare.apply(this);
@@ -70,10 +67,13 @@ final class QueuedRequest {
 
     /** Keeps later requests waiting, and returns the action that lets them start. Call it during {@link #deliver}. */
     Runnable holdQueue() {
-        return releaseQueue.getAndSet(() -> {});
+        holdsQueue = true;
+        return releaseQueue;
     }
 
     private void end() {
-        releaseQueue.get().run();
+        if (!holdsQueue) {
+            releaseQueue.run();
+        }
     }
 }
