@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Permits;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.io.BufferedReader;
@@ -138,6 +139,11 @@ class LockPageServerTest {
             @Override
             public Mono<FencingToken> highestToken(String resource) {
                 return fence.mono();
+            }
+
+            @Override
+            public FencingGuardOptions options() {
+                return FencingGuardOptions.defaults();
             }
         };
         LockOperations timeless = LockOperations.create(backend).guard(silent).scheduler(VirtualTimeScheduler.create());
