@@ -74,17 +74,20 @@ public final class IdempotencyAutoConfiguration {
         }
     }
 
-    @Bean
+    @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-    SmartInitializingSingleton reactiveLockIdempotencyCheck(
-            ApplicationContext beans, IdempotencyProperties properties) {
-        return () -> {
-            if (properties.enabled()
-                    && !(properties.paths().isEmpty()
-                            && IdempotentBeans.annotated(beans).isEmpty())) {
-                throw new IllegalStateException("@Idempotent and reactive-lock.idempotency.paths need WebFlux, but"
-                        + " this is a servlet application; set spring.main.web-application-type=reactive");
-            }
-        };
+    static class Servlet {
+        @Bean
+        SmartInitializingSingleton reactiveLockIdempotencyCheck(
+                ApplicationContext beans, IdempotencyProperties properties) {
+            return () -> {
+                if (properties.enabled()
+                        && !(properties.paths().isEmpty()
+                                && IdempotentBeans.annotated(beans).isEmpty())) {
+                    throw new IllegalStateException("@Idempotent and reactive-lock.idempotency.paths need WebFlux, but"
+                            + " this is a servlet application; set spring.main.web-application-type=reactive");
+                }
+            };
+        }
     }
 }

@@ -2,11 +2,14 @@ package io.reactivelock.spring.migration;
 
 import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import io.reactivelock.sql.internal.MigrationSession;
+import liquibase.integration.spring.SpringLiquibase;
+import org.flywaydb.core.Flyway;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
@@ -16,17 +19,23 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 @ConditionalOnEnabled("reactive-lock.enabled")
 final class MigrationAutoConfiguration {
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    @ConditionalOnClass(name = "org.flywaydb.core.Flyway")
-    static FlywayPostProcessor reactiveLockFlywaySessions(ConfigurableListableBeanFactory beans) {
-        return new FlywayPostProcessor(beans);
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(Flyway.class)
+    static class ForFlyway {
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static FlywayPostProcessor reactiveLockFlywaySessions(ConfigurableListableBeanFactory beans) {
+            return new FlywayPostProcessor(beans);
+        }
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    @ConditionalOnClass(name = "liquibase.integration.spring.SpringLiquibase")
-    static LiquibasePostProcessor reactiveLockLiquibaseSessions(ConfigurableListableBeanFactory beans) {
-        return new LiquibasePostProcessor(beans);
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(SpringLiquibase.class)
+    static class ForLiquibase {
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static LiquibasePostProcessor reactiveLockLiquibaseSessions(ConfigurableListableBeanFactory beans) {
+            return new LiquibasePostProcessor(beans);
+        }
     }
 }
