@@ -419,6 +419,36 @@ abstract class DataSourceContract {
         assertThat(amount()).isZero();
     }
 
+    /** A tenant provider would not close its connection after a failed setting. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStaleHolderChangesSettingsButNoData(boolean hasNoticed) { // G10
+        List<String> settings = driver == Driver.POSTGRESQL
+                ? List.of("SET app.tenant = 'a'", "SELECT set_config('app.tenant', 'b', false)")
+                : List.of("SET @tenant = 'a'");
+        List<String> sent = new ArrayList<>();
+
+        assertThatThrownBy(() -> blocking.withoutInterruptOnLoss().runWithLock(request, lease -> {
+                    overtake(lease);
+                    if (hasNoticed) {
+                        lose(lease);
+                    }
+                    try (Connection connection = fenced.getConnection();
+                            Statement statement = connection.createStatement()) {
+                        connection.setCatalog(connection.getCatalog());
+                        for (String setting : settings) {
+                            statement.execute(setting);
+                            sent.add(setting);
+                        }
+                        add(connection);
+                    }
+                }))
+                .isInstanceOfAny(StaleTokenException.class, LeaseLostException.class);
+
+        assertThat(sent).isEqualTo(settings);
+        assertThat(amount()).isZero();
+    }
+
     @Test
     void sendsOnlyUnfencedWorkAfterALoss() { // W2
         assertThatThrownBy(() -> blocking.withoutInterruptOnLoss().runWithLock(request, lease -> {

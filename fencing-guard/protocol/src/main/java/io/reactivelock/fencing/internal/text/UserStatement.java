@@ -102,6 +102,11 @@ public record UserStatement(
         return kinds.size() == 1 && has(kind);
     }
 
+    /** Returns whether this is one statement that only changes the session, such as its schema or role. */
+    public boolean isSetting() {
+        return !isSeveral && (isOnly(StatementKind.SETTING) || isOnly(StatementKind.SCHEMA));
+    }
+
     /** Returns whether a statement may write, which includes queries that lock rows or call unknown functions. */
     public boolean mayWrite() {
         return weight.compareTo(StatementKind.QUERY) >= 0;
