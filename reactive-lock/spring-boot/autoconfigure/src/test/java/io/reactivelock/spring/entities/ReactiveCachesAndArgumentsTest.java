@@ -414,6 +414,18 @@ class ReactiveCachesAndArgumentsTest {
     }
 
     @Test
+    void aLoadExcusesOnlyTheSaveOfWhatItHasRead() {
+        Item outdated = shelf.find(sku).block(PATIENCE);
+        items.update(new Item(sku, 1)).block(PATIENCE);
+        Mono<Item> ifExists = shelf.find(sku).flatMap(_ -> items.update(outdated));
+        Mono<Item> ofLoaded = shelf.find(sku).flatMap(current -> items.update(new Item(sku, current.sold() + 1)));
+
+        assertThatThrownBy(() -> sales.with(outdated, ifExists).block(PATIENCE))
+                .isInstanceOf(OptimisticLockingFailureException.class);
+        assertThat(sales.with(outdated, ofLoaded).block(PATIENCE)).isEqualTo(new Item(sku, 2));
+    }
+
+    @Test
     void answersTheSaveOfAnOutdatedArgumentWith409() {
         WebTestClient.bindToApplicationContext(context)
                 .configureClient()

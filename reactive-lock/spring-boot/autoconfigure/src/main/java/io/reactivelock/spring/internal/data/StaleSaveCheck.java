@@ -32,18 +32,27 @@ record StaleSaveCheck(
         if (row != null) {
             arguments.remember(entity, new Snapshot(row, values(entity)));
             Argument argument = call == null ? null : call.find(row);
-            if (argument != null) {
+            if (argument != null && !argument.isSettled) {
+                argument.valuesAtLoad = values(argument.entity);
                 argument.isSettled = true;
             }
         }
     }
 
-    /** Returns the argument that must be compared with the database before this save, if there is one. */
+    /**
+     * Returns the argument that must be compared with the database before this save, if there is one. A load of its row
+     * has only checked its existence if the argument itself is saved, and has taken no value from that load.
+     */
+    @SuppressWarnings("ReferenceEquality") // the loaded instance can be equal
     @Nullable
     Argument onSave(Object entity, @Nullable Call call) {
         Row row = call == null ? null : row(entity);
         Argument argument = call == null || row == null ? null : call.find(row);
-        return argument == null || argument.isSettled ? null : argument;
+        if (argument == null || !argument.isSettled) {
+            return argument;
+        }
+        boolean ignoresLoad = entity == argument.entity && values(entity).equals(argument.valuesAtLoad);
+        return ignoresLoad && !argument.isSaved ? argument : null;
     }
 
     /** Settles the argument, unless the stored row differs. A missing row is left to Spring Data. */
