@@ -15,6 +15,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.shared.internal.framework.ScopedAcquire;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Instant;
@@ -26,12 +27,15 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -143,6 +147,28 @@ class InjectedClientTest {
                         .block(PATIENCE))
                 .isInstanceOf(StaleTokenException.class);
         assertThat(site.sold("tenant.plain", "a")).isOne();
+    }
+
+    /** The scope keeps the pool's only connection. */
+    @ParameterizedTest
+    @EnumSource(names = {"SUPPORTS", "NOT_SUPPORTED", "NEVER"})
+    void fencesOnlyTheLockedWorkOfAScopeWithoutATransaction(Propagation propagation) {
+        start(site.withGuard());
+        TransactionalOperator scope = TransactionalOperator.create(
+                new R2dbcTransactionManager(context.getBean(ConnectionFactory.class)),
+                new DefaultTransactionDefinition(propagation.value()));
+        Mono<Void> locked = locks.withLock(ITEM, _ -> sale());
+        Mono<Void> stale = locks.withLockMany(ITEM, lease -> scope.transactional(overtakenSale(lease)))
+                .then();
+        Mono<Lease> ofAdapter = locks.acquire(ITEM).contextWrite(ScopedAcquire::mark);
+
+        scope.transactional(locked.then(locked).then(sale()).then(locked)).block(PATIENCE);
+        assertThat(site.sold("plain", "a")).isEqualTo(4);
+        assertThatThrownBy(() -> scope.transactional(sale().then(stale)).block(PATIENCE))
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(site.sold("plain", "a")).isEqualTo(6);
+        assertThatThrownBy(() -> scope.transactional(sale().then(ofAdapter)).block(PATIENCE))
+                .hasMessageContaining("a scope without a transaction");
     }
 
     @Test

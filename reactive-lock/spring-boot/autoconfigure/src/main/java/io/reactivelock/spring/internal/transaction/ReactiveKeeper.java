@@ -8,7 +8,13 @@ import io.reactivelock.shared.internal.framework.TransactionLocks;
 import io.reactivelock.shared.internal.framework.TransactionWaiters;
 import io.reactivelock.shared.internal.tokens.JointRelease;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionSynchronization;
@@ -20,8 +26,18 @@ import reactor.core.publisher.Mono;
  * one at a time. Thread-safe. (A23)
  */
 final class ReactiveKeeper implements TransactionSynchronization {
+    private final TransactionContext state;
     private final TransactionLocks locks = new TransactionLocks();
     private final Map<String, Mono<Lease>> pending = new HashMap<>();
+    private final List<Runnable> endActions = new CopyOnWriteArrayList<>();
+
+    /** Completes when all the waits that have begun so far have ended. */
+    private final AtomicReference<CompletableFuture<?>> waits =
+            new AtomicReference<>(CompletableFuture.completedFuture(null));
+
+    private ReactiveKeeper(TransactionContext state) {
+        this.state = state;
+    }
 
     /** Returns the keeper of the current transaction. A suspended transaction keeps its locks to itself. */
     static ReactiveKeeper of(TransactionContext state) {
@@ -32,7 +48,7 @@ final class ReactiveKeeper implements TransactionSynchronization {
                     return keeper;
                 }
             }
-            ReactiveKeeper first = new ReactiveKeeper();
+            ReactiveKeeper first = new ReactiveKeeper(state);
             transaction.registerSynchronization(first);
             return first;
         }
@@ -74,7 +90,7 @@ final class ReactiveKeeper implements TransactionSynchronization {
         return Mono.defer(() -> {
                     locks.requireRoom(request);
                     return TransactionWaiters.keepingConnection(
-                            isSingleTry ? client.tryAcquire(request) : client.acquire(request));
+                            isSingleTry ? client.tryAcquire(request) : inOrder(client.acquire(request)));
                 })
                 .doOnNext(lease -> {
                     TransactionLocks.announce(lease, client, false);
@@ -85,6 +101,20 @@ final class ReactiveKeeper implements TransactionSynchronization {
                     }
                 })
                 .onErrorMap(LockTimeoutException.class, locks::explain);
+    }
+
+    /** Waits for one lock at a time, so that a {@code flatMap} over sorted names takes them in that order. */
+    private Mono<Lease> inOrder(Mono<Lease> acquire) {
+        CompletableFuture<Boolean> own = new CompletableFuture<>();
+        CompletableFuture<?> earlier = waits.getAndSet(own);
+        return Mono.fromFuture(earlier, true).then(acquire).doFinally(_ -> {
+            var _ = earlier.thenRun(() -> own.complete(true)); // a cancelled call lets no later one overtake
+        });
+    }
+
+    /** Runs an idempotent action when the transaction ends. */
+    void onEnd(Runnable action) {
+        endActions.add(action);
     }
 
     /** Releases a lease under which nothing has run. */
@@ -98,8 +128,40 @@ final class ReactiveKeeper implements TransactionSynchronization {
         return locks.requireHeld();
     }
 
+    /** Spring calls no {@code afterCompletion} if an {@code afterCommit} fails, so each of those is watched. */
+    @Override
+    public Mono<Void> beforeCompletion() {
+        return Mono.fromRunnable(() -> {
+            synchronized (state) {
+                List<TransactionSynchronization> all =
+                        new TransactionSynchronizationManager(state).getSynchronizations();
+                state.setSynchronizations(all.stream()
+                        .map(callback -> equals(callback) ? this : new Watched(callback, end()))
+                        .collect(Collectors.toCollection(LinkedHashSet::new)));
+            }
+        });
+    }
+
     @Override
     public Mono<Void> afterCompletion(int status) {
-        return locks.end();
+        return end();
+    }
+
+    private Mono<Void> end() {
+        return locks.end().then(Mono.fromRunnable(() -> endActions.forEach(Runnable::run)));
+    }
+
+    /** Another callback of the transaction, in the steps that follow {@code beforeCompletion}. */
+    private record Watched(TransactionSynchronization callback, Mono<Void> onFailure)
+            implements TransactionSynchronization {
+        @Override
+        public Mono<Void> afterCommit() {
+            return Mono.defer(callback::afterCommit).onErrorResume(error -> onFailure.then(Mono.error(error)));
+        }
+
+        @Override
+        public Mono<Void> afterCompletion(int status) {
+            return callback.afterCompletion(status);
+        }
     }
 }

@@ -19,7 +19,6 @@ import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.reactive.TransactionContext;
-import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -80,7 +79,7 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
         Mono<Lease> own = call.apply(request); // rejects unsupported settings now
         return Mono.deferContextual(context -> {
                     Mono<Lease> bound =
-                            ScopedAcquire.isMarked(context) ? transactionLease(context, request, isSingleTry) : null;
+                            ScopedAcquire.isMarked(context) ? adaptersLease(context, request, isSingleTry) : null;
                     Mono<Lease> lease = bound == null
                             ? own
                             : bound.flatMap(
@@ -88,6 +87,21 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
                     return lease.map(fenced(context, Function.identity())).contextWrite(ScopedAcquire::unmark);
                 })
                 .contextWrite(ReactiveTransactionAwareLockClient::identifyCaller);
+    }
+
+    /** An adapter runs its work in a Context of its own, from which this client cannot remove a scope. */
+    private @Nullable Mono<Lease> adaptersLease(ContextView context, LockRequest request, boolean isSingleTry) {
+        ConnectionScope scope = scopeToLeave(context);
+        boolean isHeld = Lease.current(context, request.name()).isPresent();
+        return scope == null || !scope.hasConnection() || isHeld
+                ? transactionLease(context, request, isSingleTry)
+                : Mono.error(new IllegalTransactionStateException("lock '" + request.name() + "' cannot protect the"
+                        + " connection that a scope without a transaction has already borrowed; use @Locked, or begin"
+                        + " a transaction"));
+    }
+
+    private @Nullable ConnectionScope scopeToLeave(ContextView context) {
+        return poolsFor(context) == null ? null : ConnectionScope.of(context);
     }
 
     private <T> Mono<T> one(
@@ -100,10 +114,13 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
         return Mono.deferContextual(context -> {
                     Function<Lease, Mono<? extends T>> fenced = fenced(context, work);
                     Mono<Lease> bound = transactionLease(context, request, isSingleTry);
-                    Mono<T> result = bound == null
+                    Mono<T> locked = bound == null
                             ? call.apply(request, fenced)
                             : bound.flatMap(lease ->
                                     call.apply(request.reentrant(), fenced).contextWrite(lease::putInto));
+                    ConnectionScope scope = bound == null ? scopeToLeave(context) : null;
+                    Mono<T> result =
+                            scope == null ? locked : scope.outside(locked).singleOrEmpty();
                     return HAS_WEBFLUX && poolsFor(context) != null
                             ? result.map(value -> LateBodies.mark(value, request.name()))
                             : result;
@@ -121,10 +138,12 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
         return Flux.deferContextual(context -> {
                     Function<Lease, Publisher<? extends T>> fenced = fenced(context, work);
                     Mono<Lease> bound = transactionLease(context, request, isSingleTry);
-                    return bound == null
-                            ? call.apply(request, fenced)
-                            : bound.flatMapMany(lease ->
-                                    call.apply(request.reentrant(), fenced).contextWrite(lease::putInto));
+                    if (bound != null) {
+                        return bound.flatMapMany(
+                                lease -> call.apply(request.reentrant(), fenced).contextWrite(lease::putInto));
+                    }
+                    ConnectionScope scope = scopeToLeave(context);
+                    return scope == null ? call.apply(request, fenced) : scope.outside(call.apply(request, fenced));
                 })
                 .contextWrite(ReactiveTransactionAwareLockClient::identifyCaller);
     }
@@ -205,14 +224,9 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
             }
             TransactionBoundLease bound = new TransactionBoundLease(outer);
             transaction.bindResource(key, bound);
-            transaction.registerSynchronization(new TransactionSynchronization() {
-                @Override
-                public Mono<Void> afterCompletion(int status) {
-                    return Mono.fromRunnable(() -> {
-                        transaction.unbindResourceIfPossible(key);
-                        bound.release();
-                    });
-                }
+            ReactiveKeeper.of(state).onEnd(() -> {
+                transaction.unbindResourceIfPossible(key);
+                bound.release();
             });
             return bound;
         }

@@ -13,10 +13,13 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.shared.internal.framework.ScopedAcquire;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.AdvanceLog;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
@@ -26,11 +29,13 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
+import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 @DisplayName("@Locked and transactions")
 class LockedInTransactionTest {
@@ -178,6 +183,70 @@ class LockedInTransactionTest {
                     .hasMessageContainingAll("'item:100'", "100 locks");
             assertThatThrownBy(() -> transaction.transactional(upgrade).blockLast(PATIENCE))
                     .hasMessageContaining("would wait for itself");
+        });
+    }
+
+    @Test
+    @DisplayName("A23: a transaction waits for one lock at a time, in the order of the calls")
+    void takesParallelLocksInOrder() {
+        tills().run(context -> {
+            LockClient locks = context.getBean(LockClient.class);
+            Till till = context.getBean(Till.class);
+            Lease first = locks.acquire(REQUEST).block(PATIENCE);
+            Sinks.Empty<Void> abandon = Sinks.empty();
+            Flux<String> calls =
+                    Flux.merge(till.locked("a"), till.locked("b").takeUntilOther(abandon.asMono()), till.locked("c"));
+
+            Mono<List<String>> names = Mono.fromFuture(context.getBean(TransactionalOperator.class)
+                    .transactional(calls)
+                    .collectList()
+                    .toFuture());
+            abandon.tryEmitEmpty().orThrow();
+            assertThat(locks.tryWithLock(LockRequest.of("item:c"), _ -> leaseName())
+                            .block(PATIENCE))
+                    .isEqualTo("item:c");
+            first.release().block(PATIENCE);
+
+            assertThat(names.block(PATIENCE)).containsExactlyInAnyOrder("item:a", "item:c");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisplayName("A23: a callback that fails after the commit leaves no lock and no nested call behind")
+    void releasesIfACallbackFailsAfterTheCommit(boolean isNested) {
+        tills().run(context -> {
+            LockClient locks = context.getBean(LockClient.class);
+            Mono<String> sale = context.getBean(Till.class).locked("a");
+            Mono<String> failing = TransactionSynchronizationManager.forCurrentTransaction()
+                    .doOnNext(current -> current.registerSynchronization(new TransactionSynchronization() {
+                        @Override
+                        public Mono<Void> afterCommit() {
+                            return Mono.error(new ArithmeticException());
+                        }
+                    }))
+                    .then(sale)
+                    .as(context.getBean(TransactionalOperator.class)::transactional);
+            Mono<String> both =
+                    failing.onErrorResume(_ -> locks.tryWithLock(REQUEST.reentrant(), _ -> Mono.just("free")));
+
+            assertThat((isNested ? locks.withLock(REQUEST, _ -> both) : both).block(PATIENCE))
+                    .isEqualTo("free");
+        });
+    }
+
+    @Test
+    @DisplayName("A23: a timeout inside a transaction points to the rows that it has locked")
+    void explainsATimeoutInsideATransaction() {
+        tills().run(context -> {
+            LockClient locks = context.getBean(LockClient.class);
+            Mono<String> late = locks.withLock(REQUEST.waitTime(Duration.ofMillis(100)), _ -> leaseName())
+                    .as(context.getBean(TransactionalOperator.class)::transactional);
+            Lease other = locks.acquire(REQUEST).block(PATIENCE);
+
+            assertThatThrownBy(() -> late.block(PATIENCE))
+                    .hasMessageContaining("a row that this transaction has locked");
+            other.release().block(PATIENCE);
         });
     }
 
