@@ -33,7 +33,8 @@ final class GuardSqlExecutor {
         if (sql.values().isEmpty()) {
             return sql;
         }
-        PositionalSql positional = PositionalSql.of(sql.text());
+        PositionalSql positional =
+                sql.isOfUser() ? PositionalSql.of(sql.text(), sql.values().size()) : PositionalSql.of(sql.text());
         return new Sql(positional.text(), positional.arrange(sql.values()), sql.isOfUser());
     }
 

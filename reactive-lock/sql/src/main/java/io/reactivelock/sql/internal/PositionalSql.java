@@ -13,17 +13,22 @@ import org.jspecify.annotations.Nullable;
  */
 public record PositionalSql(String text, List<Integer> indexes) {
     private static final Pattern NUMBERED = Pattern.compile("\\$(\\d++)");
-    private static final TextCache<PositionalSql> CACHE = new TextCache<>(PositionalSql::convert);
+    private static final TextCache<PositionalSql> CACHE = new TextCache<>(text -> of(text, Integer.MAX_VALUE));
 
     /** Converts the library's own SQL, which has no such text in a literal or a comment. */
     public static PositionalSql of(String numbered) {
         return CACHE.of(numbered);
     }
 
-    private static PositionalSql convert(String numbered) {
+    /** Converts SQL that contains a user's statement, given the number of its values. */
+    public static PositionalSql of(String numbered, int values) {
         List<Integer> indexes = new ArrayList<>();
         String text = NUMBERED.matcher(numbered).replaceAll(parameter -> {
-            indexes.add(Integer.parseInt(parameter.group(1)) - 1);
+            int number = Integer.parseInt(parameter.group(1));
+            if (number > values) {
+                return "$0"; // keeps the matched text, which must be part of a literal or a comment
+            }
+            indexes.add(number - 1);
             return "?";
         });
         return new PositionalSql(text, List.copyOf(indexes));
