@@ -1,5 +1,6 @@
 package io.reactivelock.idempotency.internal;
 
+import io.reactivelock.shared.internal.Sha256;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -15,13 +16,13 @@ final class Digests {
     private Digests() {}
 
     static String operation(@Nullable String caller, String key) {
-        MessageDigest digest = sha256();
+        MessageDigest digest = Sha256.newDigest();
         digest.update(caller == null ? ByteBuffer.allocate(4).putInt(-1).array() : bytes(caller));
         return HexFormat.of().formatHex(digest.digest(bytes(key)));
     }
 
     static String fingerprint(String method, String target, byte[] body) {
-        MessageDigest digest = sha256();
+        MessageDigest digest = Sha256.newDigest();
         digest.update(bytes(method));
         digest.update(bytes(target));
         return HexFormat.of().formatHex(digest.digest(body));
@@ -29,7 +30,7 @@ final class Digests {
 
     /** Includes the key, so that equal credentials do not have the same hash in each row. */
     static String credentials(String key, List<String> credentials) {
-        MessageDigest digest = sha256();
+        MessageDigest digest = Sha256.newDigest();
         credentials.forEach(credential -> digest.update(bytes(credential)));
         return HexFormat.of().formatHex(digest.digest(bytes(key)));
     }
@@ -38,13 +39,5 @@ final class Digests {
         ByteBuffer bytes = ByteBuffer.allocate(4 + 2 * text.length()).putInt(text.length());
         bytes.asCharBuffer().put(text);
         return bytes.array();
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.kubernetes;
 
+import io.reactivelock.shared.internal.Sha256;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.MessageDigest;
@@ -40,10 +41,6 @@ final class LeaseNames {
 
     /** Returns the first 32 hexadecimal digits of SHA-256. */
     static String hash(String text) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8)), 0, 16);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM must have SHA-256", e);
-        }
+        return HexFormat.of().formatHex(Sha256.of(text), 0, 16);
     }
 }

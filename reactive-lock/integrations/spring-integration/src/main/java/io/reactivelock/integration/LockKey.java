@@ -1,5 +1,6 @@
 package io.reactivelock.integration;
 
+import io.reactivelock.shared.internal.Sha256;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
@@ -69,12 +70,6 @@ record LockKey(String text, String name) {
     private static String sha256(String text) {
         ByteBuffer units = ByteBuffer.allocate(text.length() * Character.BYTES);
         units.asCharBuffer().put(text);
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(units);
-            return HexFormat.of().formatHex(digest.digest());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform must have SHA-256", e);
-        }
+        return HexFormat.of().formatHex(Sha256.newDigest().digest(units.array()));
     }
 }

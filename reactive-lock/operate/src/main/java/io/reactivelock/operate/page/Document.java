@@ -1,5 +1,6 @@
 package io.reactivelock.operate.page;
 
+import io.reactivelock.shared.internal.Sha256;
 import io.reactivelock.shared.internal.Resources;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -46,11 +47,6 @@ final class Document {
     }
 
     private static String hash(String text) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-            return "'sha256-" + Base64.getEncoder().encodeToString(digest) + "'";
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java runtime has SHA-256", e);
-        }
+        return "'sha256-" + Base64.getEncoder().encodeToString(Sha256.of(text)) + "'";
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
+import io.reactivelock.shared.internal.Sha256;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
@@ -76,13 +77,8 @@ record AdvisoryLockSql(String description, List<Long> keys) implements NameLock 
 
     /** Returns the first eight bytes of the SHA-256 of the UTF-8 name, big-endian. */
     static long key(String name) {
-        byte[] bytes = LockRequest.of(name).name().getBytes(StandardCharsets.UTF_8); // validates the lock name
-        try {
-            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes))
-                    .getLong();
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available", e);
-        }
+        String valid = LockRequest.of(name).name();
+        return ByteBuffer.wrap(Sha256.of(valid)).getLong();
     }
 
     @Override
