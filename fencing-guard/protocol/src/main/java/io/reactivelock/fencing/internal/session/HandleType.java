@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal.session;
 
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
@@ -16,17 +17,12 @@ public final class HandleType {
 
     /** Takes the public interfaces that pass the test, in the order of their names, as a native image lists them. */
     HandleType(Class<?> target, Predicate<Class<?>> canSend) {
-        this.interfaces = supertypes(target)
+        this.interfaces = ForeignType.hierarchy(target)
                 .filter(each -> each.isInterface() && Modifier.isPublic(each.getModifiers()))
                 .filter(canSend)
                 .distinct()
                 .sorted(Comparator.comparing(Class::getName))
                 .toArray(Class<?>[]::new);
-    }
-
-    private static Stream<Class<?>> supertypes(Class<?> type) {
-        return Stream.concat(Stream.<Class<?>>ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
-                .flatMap(parent -> Stream.concat(Stream.of(parent), supertypes(parent)));
     }
 
     /** Returns a proxy, or the target itself if it has none of the interfaces. */
