@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
@@ -163,7 +164,7 @@ class BareDriverTest {
         }
 
         @Test
-        void aRefusedCleanupSparesTheNextBorrower() throws SQLException {
+        void aStaleHoldersCleanupSparesTheNextBorrower() throws SQLException {
             assertSparesTheNextBorrower(
                     "SELECT current_schema()",
                     statement -> statement.getConnection().setSchema("pg_catalog"),
@@ -196,7 +197,7 @@ class BareDriverTest {
                                 cleanup.accept(statement);
                             }
                         }))
-                        .hasStackTraceContaining("the lease has ended");
+                        .isInstanceOf(LeaseLostException.class);
 
                 assertThat(pool.ask(question)).isEqualTo(before);
             }

@@ -102,7 +102,7 @@ public record UserStatement(
         return kinds.size() == 1 && has(kind);
     }
 
-    /** Returns whether this is one statement that only changes the session, such as its schema or role. */
+    /** Returns whether this is one statement that touches no table and no transaction, such as a SET of the role. */
     public boolean isSetting() {
         return !isSeveral && (isOnly(StatementKind.SETTING) || isOnly(StatementKind.SCHEMA));
     }
