@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -18,14 +20,19 @@ class SpareSessionsTest {
     /** A session that arrives after its caller has cancelled is released without that caller's Context. */
     @Test
     void anAbandonedRequestFreesItsPlace() { // E25, G7
-        SqlSession<Object> session =
-                stub(SqlSession.class, (self, _, arguments) -> arguments != null && self == arguments[0]);
+        AtomicInteger closed = new AtomicInteger();
+        SqlSession<Object> session = stub(SqlSession.class, (_, _, arguments) -> {
+            ((Runnable) Objects.requireNonNull(arguments)[2]).run(); // only close is called
+            return closed.incrementAndGet();
+        });
         SqlPool<Object> pool = stub(SqlPool.class, (_, _, _) -> Mono.just(session));
         SpareSessions<Object> spares = new SpareSessions<>(pool);
 
         for (int i = 0; i < 10; i++) {
-            assertThat(spares.borrow().toFuture()).isCompleted();
+            assertThat(spares.borrow().hasElement().toFuture()).isCompletedWithValue(true);
             spares.release(session, false, Context.empty(), () -> {});
         }
+
+        assertThat(closed).hasValue(10);
     }
 }
