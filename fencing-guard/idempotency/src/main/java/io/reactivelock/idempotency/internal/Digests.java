@@ -3,7 +3,6 @@ package io.reactivelock.idempotency.internal;
 import io.reactivelock.shared.internal.Sha256;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,6 @@
 package io.reactivelock.kubernetes;
 
 import io.reactivelock.shared.internal.Sha256;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Pattern;

@@ -1,11 +1,9 @@
 package io.reactivelock.integration;
 
-import io.reactivelock.shared.internal.Sha256;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.shared.internal.Sha256;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.UUID;

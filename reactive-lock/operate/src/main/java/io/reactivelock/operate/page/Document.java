@@ -1,10 +1,7 @@
 package io.reactivelock.operate.page;
 
-import io.reactivelock.shared.internal.Sha256;
 import io.reactivelock.shared.internal.Resources;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.reactivelock.shared.internal.Sha256;
 import java.util.Base64;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -1,15 +1,12 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
-import io.reactivelock.shared.internal.Sha256;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.shared.internal.Sha256;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;

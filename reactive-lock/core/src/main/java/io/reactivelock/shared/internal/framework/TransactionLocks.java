@@ -111,20 +111,20 @@ public final class TransactionLocks {
         locks.removeIf(kept -> kept.lease().equals(lease));
     }
 
-    /** Adds what the transaction keeps to a timeout, because no database detects a deadlock with a lock. */
+    /** Adds the transaction's locks to a timeout, because no database detects a deadlock among them. */
     public synchronized LockTimeoutException explain(LockTimeoutException timeout) {
+        if (locks.isEmpty()) {
+            return timeout;
+        }
         List<String> names =
                 locks.stream().limit(MAX_NAMES_IN_MESSAGE).map(Kept::name).toList();
-        String kept = locks.isEmpty()
-                ? "a row that this transaction has locked; take the lock before you write or lock its rows"
-                : "a lock that this transaction keeps until it ends: " + names
-                        + (names.size() < locks.size() ? " and more" : "")
-                        + "; take several locks in one call, or in the order of their names";
         return new LockTimeoutException(
                 timeout.lockName(),
                 timeout.waitTime(),
                 timeout.heldFor().orElse(null),
-                "held by another holder, who may be waiting for " + kept);
+                "held by another holder, who may be waiting for a lock that this transaction keeps until it ends: "
+                        + names + (names.size() < locks.size() ? " and more" : "")
+                        + "; take several locks in one call, or in the order of their names");
     }
 
     /** Fails unless each lease is valid. Before a commit, this also protects a transaction that no guard checks. */

@@ -11,7 +11,7 @@ import reactor.core.scheduler.Schedulers;
 /**
  * Connects the callers that wait for a lock inside a transaction with the holders that wait for a pooled connection.
  * The former keep their connections, and so can have the whole pool. Only they run a timer, so an application that
- * never locks inside a transaction pays for none. Thread-safe.
+ * never locks while it keeps a connection pays for none. Thread-safe.
  */
 public final class TransactionWaiters {
     private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

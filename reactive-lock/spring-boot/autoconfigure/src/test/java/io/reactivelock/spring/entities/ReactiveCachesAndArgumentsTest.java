@@ -422,6 +422,9 @@ class ReactiveCachesAndArgumentsTest {
 
         assertThatThrownBy(() -> sales.with(outdated, ifExists).block(PATIENCE))
                 .isInstanceOf(OptimisticLockingFailureException.class);
+        Mono<Item> nested = shelf.find(sku).then(sales.with(outdated, items.update(outdated)));
+        assertThatThrownBy(() -> sales.with(outdated, nested).block(PATIENCE))
+                .isInstanceOf(OptimisticLockingFailureException.class);
         assertThat(sales.with(outdated, ofLoaded).block(PATIENCE)).isEqualTo(new Item(sku, 2));
     }
 

@@ -7,12 +7,14 @@ import io.reactivelock.LockTimeoutException;
 import io.reactivelock.shared.internal.framework.TransactionLocks;
 import io.reactivelock.shared.internal.framework.TransactionWaiters;
 import io.reactivelock.shared.internal.tokens.JointRelease;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -20,6 +22,8 @@ import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * Keeps the locks that were taken inside a reactive transaction. The calls of one lock re-enter its lease, and so run
@@ -90,7 +94,7 @@ final class ReactiveKeeper implements TransactionSynchronization {
         return Mono.defer(() -> {
                     locks.requireRoom(request);
                     return TransactionWaiters.keepingConnection(
-                            isSingleTry ? client.tryAcquire(request) : inOrder(client.acquire(request)));
+                            isSingleTry ? client.tryAcquire(request) : inOrder(client, request));
                 })
                 .doOnNext(lease -> {
                     TransactionLocks.announce(lease, client, false);
@@ -103,11 +107,24 @@ final class ReactiveKeeper implements TransactionSynchronization {
                 .onErrorMap(LockTimeoutException.class, locks::explain);
     }
 
-    /** Waits for one lock at a time, so that a {@code flatMap} over sorted names takes them in that order. */
-    private Mono<Lease> inOrder(Mono<Lease> acquire) {
+    /**
+     * Waits for one lock at a time, so that a {@code flatMap} over sorted names takes them in that order. A call leaves
+     * that order after half of its wait time, and keeps the rest for its own lock.
+     */
+    private Mono<Lease> inOrder(LockClient client, LockRequest request) {
         CompletableFuture<Boolean> own = new CompletableFuture<>();
         CompletableFuture<?> earlier = waits.getAndSet(own);
-        return Mono.fromFuture(earlier, true).then(acquire).doFinally(_ -> {
+        Scheduler clock = client.options().scheduler().orElseGet(Schedulers::parallel);
+        Duration half = request.waitTime().dividedBy(2);
+        Mono<Lease> acquire = earlier.isDone()
+                ? client.acquire(request)
+                : Mono.fromFuture(earlier, true)
+                        .timeout(half, Mono.empty(), clock)
+                        .thenReturn(request.waitTime())
+                        .timed(clock)
+                        .map(wait -> wait.get().minus(Collections.min(List.of(wait.elapsed(), half))))
+                        .flatMap(left -> client.acquire(request.waitTime(left)));
+        return acquire.doFinally(_ -> {
             var _ = earlier.thenRun(() -> own.complete(true)); // a cancelled call lets no later one overtake
         });
     }
@@ -137,7 +154,7 @@ final class ReactiveKeeper implements TransactionSynchronization {
                         new TransactionSynchronizationManager(state).getSynchronizations();
                 state.setSynchronizations(all.stream()
                         .map(callback -> equals(callback) ? this : new Watched(callback, end()))
-                        .collect(Collectors.toCollection(LinkedHashSet::new)));
+                        .collect(Collectors.toCollection(CopyOnWriteArraySet::new)));
             }
         });
     }

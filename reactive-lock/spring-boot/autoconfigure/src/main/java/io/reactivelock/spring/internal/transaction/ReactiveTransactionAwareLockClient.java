@@ -30,7 +30,8 @@ import reactor.util.context.ContextView;
  * are taken. A release before the commit would let the next holder read stale data.
  *
  * <p>The transaction does not keep three kinds of lock: those of any other acquire, which their caller
- * releases; one that an outer call already holds; and those of a method that suspends that transaction.
+ * releases; one that an outer call already holds; and those of a method that suspends that transaction. Work leaves
+ * a {@link ConnectionScope}, which has no transaction.
  */
 final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
     private static final boolean HAS_WEBFLUX = OptionalClasses.has(LateBodies.RESPONSE);

@@ -236,16 +236,18 @@ class LockedInTransactionTest {
     }
 
     @Test
-    @DisplayName("A23: a timeout inside a transaction points to the rows that it has locked")
-    void explainsATimeoutInsideATransaction() {
+    @DisplayName("A23, F7: a call whose lock is free does not wait for an earlier call beyond its own wait time")
+    void leavesTheOrderWithinItsWaitTime() {
         tills().run(context -> {
             LockClient locks = context.getBean(LockClient.class);
-            Mono<String> late = locks.withLock(REQUEST.waitTime(Duration.ofMillis(100)), _ -> leaseName())
-                    .as(context.getBean(TransactionalOperator.class)::transactional);
             Lease other = locks.acquire(REQUEST).block(PATIENCE);
+            Mono<String> either = Mono.firstWithValue(
+                    locks.withLock(REQUEST.waitTime(Duration.ofHours(1)), _ -> leaseName()),
+                    locks.withLock(LockRequest.of("item:b").waitTime(Duration.ofSeconds(2)), _ -> leaseName()));
 
-            assertThatThrownBy(() -> late.block(PATIENCE))
-                    .hasMessageContaining("a row that this transaction has locked");
+            assertThat(either.as(context.getBean(TransactionalOperator.class)::transactional)
+                            .block(PATIENCE))
+                    .isEqualTo("item:b");
             other.release().block(PATIENCE);
         });
     }
