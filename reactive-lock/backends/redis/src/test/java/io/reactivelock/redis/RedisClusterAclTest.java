@@ -132,7 +132,10 @@ class RedisClusterAclTest {
     void theDocumentedPermissionsAreEnoughForAHandOff() throws IOException {
         permitAllBut("");
         handsOff();
-        assertThat(nodes).noneMatch(node -> RedisAclTest.refused(node).contains("cluster"));
+
+        // Lettuce itself sends these on each connection, and ignores a refusal.
+        assertThat(nodes.stream().flatMap(node -> node.aclLog().stream()).map(entry -> entry.get("object")))
+                .isSubsetOf("cluster|myid", "client|setinfo", "client|setname");
     }
 
     private void handsOff() {
