@@ -1,13 +1,12 @@
 package io.reactivelock;
 
+import static io.reactivelock.shared.internal.Observers.callEach;
+
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import reactor.core.Exceptions;
 
 /**
  * A listener for the events of a {@link LockClient}, for metrics, traces and logs. Register it with
@@ -262,19 +261,5 @@ public interface LockObserver {
                 callEach(observers, observer -> observer.jobEnded(job, outcome));
             }
         };
-    }
-
-    private static void callEach(List<LockObserver> observers, Consumer<LockObserver> event) {
-        List<Throwable> failures = new ArrayList<>();
-        for (LockObserver observer : observers) {
-            try {
-                event.accept(observer);
-            } catch (Throwable failure) { // includes Error, and the checked exceptions that Kotlin can throw
-                failures.add(failure);
-            }
-        }
-        if (!failures.isEmpty()) {
-            throw failures.size() == 1 ? Exceptions.propagate(failures.get(0)) : Exceptions.multiple(failures);
-        }
     }
 }
