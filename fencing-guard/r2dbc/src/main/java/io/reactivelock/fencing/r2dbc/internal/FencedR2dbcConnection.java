@@ -51,6 +51,9 @@ final class FencedR2dbcConnection {
     final Connection delegate;
     final TransactionController controller;
 
+    /** What a framework has to do after its rollback, for the locks that have joined the transaction. */
+    volatile Mono<Void> afterRollback = Mono.empty();
+
     private final RequestQueue queue = new RequestQueue();
     private final AtomicInteger pendingRollbacks = new AtomicInteger();
     private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
@@ -218,7 +221,7 @@ final class FencedR2dbcConnection {
                     .doOnTerminate(pendingRollbacks::decrementAndGet));
         }));
         // The application's cleanup may still roll back after closeAfterCancel, and must not fail then.
-        return Mono.defer(() -> isCancelled ? closing : rollback);
+        return Mono.defer(() -> isCancelled ? closing : rollback.then(afterRollback));
     }
 
     /**

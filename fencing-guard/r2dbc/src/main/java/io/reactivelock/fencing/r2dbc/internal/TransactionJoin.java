@@ -61,16 +61,21 @@ public record TransactionJoin(SqlGuard<Connection> guard, Lease lease, SortedMap
     /**
      * Fences a connection from now on. The checks precede its next statement, so that the locks of one call share them.
      *
+     * @param afterRollback runs if the transaction rolls back, and must not fail
      * @return null unless the guard has wrapped the connection at its checkout
      */
-    public @Nullable Mono<Void> fence(Connection connection, boolean isReadOnly) {
+    public @Nullable Mono<Void> fence(Connection connection, boolean isReadOnly, Mono<Void> afterRollback) {
         // The transaction belongs to the code around a nested call, so it takes no turn of its own.
         var late = new FencedLeases.Chain<>(
                 guard.leases(), tokens, lease.putInto(Context.empty()).delete(TurnState.class));
         UnlockedConnection unlocked = UnlockedConnection.behind(connection);
         FencedR2dbcConnection fenced =
                 unlocked == null ? CheckedConnections.unwrapFenced(connection) : unlocked.fence(late, isReadOnly);
-        return fenced == null ? null : fenced.submit(() -> Mono.fromRunnable(() -> fenced.controller.join(late)));
+        if (fenced == null) {
+            return null;
+        }
+        fenced.afterRollback = fenced.afterRollback.then(afterRollback);
+        return fenced.submit(() -> Mono.fromRunnable(() -> fenced.controller.join(late)));
     }
 
     /** For any other connection, rejects a snapshot from before the lock. */

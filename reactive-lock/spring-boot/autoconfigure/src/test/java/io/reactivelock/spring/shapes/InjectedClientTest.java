@@ -34,9 +34,12 @@ import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.reactive.TransactionSynchronization;
+import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /** An application on R2DBC that has no annotation and no guard, and only calls its {@code LockClient}. (E23) */
@@ -51,6 +54,7 @@ class InjectedClientTest {
     private @Nullable ConfigurableApplicationContext context;
 
     private final Site site = Site.create();
+    private int poolSize = 1;
     private LockClient locks;
     private DatabaseClient sql;
     private TransactionalOperator transaction;
@@ -77,15 +81,20 @@ class InjectedClientTest {
     private void start(Site database, Consumer<GenericApplicationContext> more, String... properties) {
         context = Applications.start(
                 more.andThen(beans -> {
-                    R2dbcShop.primary(beans, () -> pools.pool(R2dbcShop.driver(database), 1));
+                    R2dbcShop.primary(beans, () -> pools.pool(R2dbcShop.driver(database), poolSize));
                     beans.registerBean(Service.class);
                 }),
                 Stream.concat(Stream.of("spring.r2dbc.url=r2dbc:postgresql:"), Stream.of(properties))
                         .toArray(String[]::new));
         locks = context.getBean(LockClient.class);
         sql = DatabaseClient.create(context.getBean(ConnectionFactory.class));
-        transaction =
-                TransactionalOperator.create(new R2dbcTransactionManager(context.getBean(ConnectionFactory.class)));
+        transaction = scope(Propagation.REQUIRED);
+    }
+
+    private TransactionalOperator scope(Propagation propagation) {
+        return TransactionalOperator.create(
+                new R2dbcTransactionManager(sql.getConnectionFactory()),
+                new DefaultTransactionDefinition(propagation.value()));
     }
 
     private Mono<Void> sale() {
@@ -154,9 +163,7 @@ class InjectedClientTest {
     @EnumSource(names = {"SUPPORTS", "NOT_SUPPORTED", "NEVER"})
     void fencesOnlyTheLockedWorkOfAScopeWithoutATransaction(Propagation propagation) {
         start(site.withGuard());
-        TransactionalOperator scope = TransactionalOperator.create(
-                new R2dbcTransactionManager(context.getBean(ConnectionFactory.class)),
-                new DefaultTransactionDefinition(propagation.value()));
+        TransactionalOperator scope = scope(propagation);
         Mono<Void> locked = locks.withLock(ITEM, _ -> sale());
         Mono<Void> stale = locks.withLockMany(ITEM, lease -> scope.transactional(overtakenSale(lease)))
                 .then();
@@ -169,6 +176,34 @@ class InjectedClientTest {
         assertThat(site.sold("plain", "a")).isEqualTo(6);
         assertThatThrownBy(() -> scope.transactional(sale().then(ofAdapter)).block(PATIENCE))
                 .hasMessageContaining("a scope without a transaction");
+    }
+
+    /** Both rollbacks start together, and see the inner transaction's callbacks until that one has ended. (A23) */
+    @Test
+    void releasesTheLockOfASuspendedTransactionAfterACancellation() {
+        poolSize = 2;
+        start(site.withGuard());
+        Sinks.Empty<Void> innerEnd = Sinks.empty();
+        Sinks.Empty<Void> cancel = Sinks.empty();
+        Mono<Void> inner = TransactionSynchronizationManager.forCurrentTransaction()
+                .doOnNext(current -> current.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public Mono<Void> afterCompletion(int status) {
+                        return innerEnd.asMono();
+                    }
+                }))
+                .then(Mono.<Void>never()
+                        .doOnSubscribe(_ -> cancel.tryEmitEmpty().orThrow()))
+                .as(scope(Propagation.REQUIRES_NEW)::transactional);
+
+        transaction
+                .transactional(locks.withLock(ITEM, _ -> sale()).then(inner))
+                .takeUntilOther(cancel.asMono())
+                .block(PATIENCE);
+
+        assertThat(locks.withLock(ITEM, _ -> Mono.just("free")).block(PATIENCE)).isEqualTo("free");
+        assertThat(site.sold("plain", "a")).isZero();
+        innerEnd.tryEmitEmpty().orThrow();
     }
 
     @Test

@@ -89,14 +89,19 @@ public final class R2dbcLeases {
                 .onErrorResume(error -> grant.failed(error, next -> attempt(next, acquire), Mono::error));
     }
 
-    /** Makes the connections of a transaction check a lease from now on. */
-    public Mono<Void> join(TransactionContext transaction, Lease lease) {
+    /**
+     * Makes the connections of a transaction check a lease from now on.
+     *
+     * @param afterRollback runs if a fenced connection rolls back, and must not fail
+     */
+    public Mono<Void> join(TransactionContext transaction, Lease lease, Mono<Void> afterRollback) {
         return forEachConnection(transaction, lease, (holder, join) -> {
             if (holder instanceof GuardedHolder guarded) {
-                return guarded.beforeCheck().flatMap(connection -> check(transaction, lease, connection, join));
+                return guarded.beforeCheck().flatMap(own -> check(transaction, lease, own, join));
             }
-            Mono<Void> fenced = join.fence(holder.getConnection(), transaction.isCurrentTransactionReadOnly());
-            return fenced != null ? fenced : check(transaction, lease, holder.getConnection(), join);
+            Connection connection = holder.getConnection();
+            Mono<Void> fenced = join.fence(connection, transaction.isCurrentTransactionReadOnly(), afterRollback);
+            return fenced != null ? fenced : check(transaction, lease, connection, join);
         });
     }
 

@@ -29,7 +29,7 @@ record ConnectionScope(TransactionContext state) {
     }
 
     boolean hasConnection() {
-        return state.getResources().keySet().stream().anyMatch(key -> !(key instanceof TransactionBoundLease.Key));
+        return ReactiveTransactionPolicy.countConnections(state) > 0;
     }
 
     /** Runs a call outside this scope. Such scopes can have the whole pool, like transactions that wait for a lock. */

@@ -7,23 +7,17 @@ import io.reactivelock.LockTimeoutException;
 import io.reactivelock.shared.internal.framework.TransactionLocks;
 import io.reactivelock.shared.internal.framework.TransactionWaiters;
 import io.reactivelock.shared.internal.tokens.JointRelease;
-import java.time.Duration;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CopyOnWriteArraySet;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * Keeps the locks that were taken inside a reactive transaction. The calls of one lock re-enter its lease, and so run
@@ -34,10 +28,7 @@ final class ReactiveKeeper implements TransactionSynchronization {
     private final TransactionLocks locks = new TransactionLocks();
     private final Map<String, Mono<Lease>> pending = new HashMap<>();
     private final List<Runnable> endActions = new CopyOnWriteArrayList<>();
-
-    /** Completes when all the waits that have begun so far have ended. */
-    private final AtomicReference<CompletableFuture<?>> waits =
-            new AtomicReference<>(CompletableFuture.completedFuture(null));
+    private final WaitOrder waits = new WaitOrder();
 
     private ReactiveKeeper(TransactionContext state) {
         this.state = state;
@@ -94,7 +85,7 @@ final class ReactiveKeeper implements TransactionSynchronization {
         return Mono.defer(() -> {
                     locks.requireRoom(request);
                     return TransactionWaiters.keepingConnection(
-                            isSingleTry ? client.tryAcquire(request) : inOrder(client, request));
+                            isSingleTry ? client.tryAcquire(request) : waits.acquire(client, request));
                 })
                 .doOnNext(lease -> {
                     TransactionLocks.announce(lease, client, false);
@@ -105,28 +96,6 @@ final class ReactiveKeeper implements TransactionSynchronization {
                     }
                 })
                 .onErrorMap(LockTimeoutException.class, locks::explain);
-    }
-
-    /**
-     * Waits for one lock at a time, so that a {@code flatMap} over sorted names takes them in that order. A call leaves
-     * that order after half of its wait time, and keeps the rest for its own lock.
-     */
-    private Mono<Lease> inOrder(LockClient client, LockRequest request) {
-        CompletableFuture<Boolean> own = new CompletableFuture<>();
-        CompletableFuture<?> earlier = waits.getAndSet(own);
-        Scheduler clock = client.options().scheduler().orElseGet(Schedulers::parallel);
-        Duration half = request.waitTime().dividedBy(2);
-        Mono<Lease> acquire = earlier.isDone()
-                ? client.acquire(request)
-                : Mono.fromFuture(earlier, true)
-                        .timeout(half, Mono.empty(), clock)
-                        .thenReturn(request.waitTime())
-                        .timed(clock)
-                        .map(wait -> wait.get().minus(Collections.min(List.of(wait.elapsed(), half))))
-                        .flatMap(left -> client.acquire(request.waitTime(left)));
-        return acquire.doFinally(_ -> {
-            var _ = earlier.thenRun(() -> own.complete(true)); // a cancelled call lets no later one overtake
-        });
     }
 
     /** Runs an idempotent action when the transaction ends. */
@@ -153,7 +122,7 @@ final class ReactiveKeeper implements TransactionSynchronization {
                 List<TransactionSynchronization> all =
                         new TransactionSynchronizationManager(state).getSynchronizations();
                 state.setSynchronizations(all.stream()
-                        .map(callback -> equals(callback) ? this : new Watched(callback, end()))
+                        .map(callback -> equals(callback) ? this : new WatchedCallback(callback, end()))
                         .collect(Collectors.toCollection(CopyOnWriteArraySet::new)));
             }
         });
@@ -164,21 +133,11 @@ final class ReactiveKeeper implements TransactionSynchronization {
         return end();
     }
 
-    private Mono<Void> end() {
+    /**
+     * Releases the locks, unless that has happened. The rollback of a fenced connection calls it too, because Spring can
+     * lose a transaction's callbacks after a cancellation inside {@code REQUIRES_NEW} (spring-framework#32115).
+     */
+    Mono<Void> end() {
         return locks.end().then(Mono.fromRunnable(() -> endActions.forEach(Runnable::run)));
-    }
-
-    /** Another callback of the transaction, in the steps that follow {@code beforeCompletion}. */
-    private record Watched(TransactionSynchronization callback, Mono<Void> onFailure)
-            implements TransactionSynchronization {
-        @Override
-        public Mono<Void> afterCommit() {
-            return Mono.defer(callback::afterCommit).onErrorResume(error -> onFailure.then(Mono.error(error)));
-        }
-
-        @Override
-        public Mono<Void> afterCompletion(int status) {
-            return callback.afterCompletion(status);
-        }
     }
 }

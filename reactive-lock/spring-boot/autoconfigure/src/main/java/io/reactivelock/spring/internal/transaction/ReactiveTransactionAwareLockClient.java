@@ -178,12 +178,13 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
         boolean joins = transaction.isActualTransactionActive() && !ReactiveTransactionPolicy.isLockingAllowed(context);
         R2dbcLeases fencing = joins ? poolsFor(context) : null;
         Lease outer = Lease.current(context, request.name()).orElse(null);
-        Function<Lease, Mono<Void>> join = held -> fencing == null ? Mono.empty() : fencing.join(transaction, held);
+        BiFunction<Lease, Mono<Void>, Mono<Void>> join = (held, afterRollback) ->
+                fencing == null ? Mono.empty() : fencing.join(transaction, held, afterRollback);
         if (outer != null && outer.isValid() && request.isReentrant()) {
             TransactionBoundLease turn = bindLease(transaction, outer);
             return turn == null
                     ? null
-                    : turn.acquire(locks(), request, isSingleTry).delayUntil(join);
+                    : turn.acquire(locks(), request, isSingleTry).delayUntil(held -> join.apply(held, Mono.empty()));
         }
         if (!joins) {
             return null;
@@ -204,7 +205,7 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
         return (outer == null || !request.isReentrant()
                         ? lease
                         : outer.failIfLost().then(lease))
-                .delayUntil(join)
+                .delayUntil(kept -> join.apply(kept, keeper.end()))
                 .flatMap(kept -> {
                     // Outside one turn, a second call would wait for the fence that the first has checked.
                     TransactionBoundLease turn = bindLease(transaction, kept);
