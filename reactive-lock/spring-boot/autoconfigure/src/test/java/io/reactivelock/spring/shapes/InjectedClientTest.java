@@ -207,6 +207,24 @@ class InjectedClientTest {
     }
 
     @Test
+    void keepsTheLockIfATransactionOnASecondPoolRollsBack() {
+        start(site.withGuard(), beans -> {
+            beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+            beans.registerBean("second", ConnectionFactory.class, () -> pools.pool(site));
+        });
+        DatabaseClient second = DatabaseClient.create(context.getBean("second", ConnectionFactory.class));
+        Mono<Void> rollback = second.inConnection(connection ->
+                Mono.from(connection.beginTransaction()).then(Mono.from(connection.rollbackTransaction())));
+        Mono<Void> locked = locks.withLock(ITEM, _ -> sale());
+
+        transaction
+                .transactional(rollback.then(locked).then(rollback).then(locked))
+                .block(PATIENCE);
+
+        assertThat(site.sold("plain", "a")).isEqualTo(2);
+    }
+
+    @Test
     void rejectsAStaleWriteUnderAnAcquiredLease() {
         start(site);
         Mono<Void> manual = Mono.usingWhen(

@@ -92,7 +92,7 @@ public final class R2dbcLeases {
     /**
      * Makes the connections of a transaction check a lease from now on.
      *
-     * @param afterRollback runs if a fenced connection rolls back, and must not fail
+     * @param afterRollback runs if the transaction rolls back on a fenced connection, and must not fail
      */
     public Mono<Void> join(TransactionContext transaction, Lease lease, Mono<Void> afterRollback) {
         return forEachConnection(transaction, lease, (holder, join) -> {
@@ -100,7 +100,9 @@ public final class R2dbcLeases {
                 return guarded.beforeCheck().flatMap(own -> check(transaction, lease, own, join));
             }
             Connection connection = holder.getConnection();
-            Mono<Void> fenced = join.fence(connection, transaction.isCurrentTransactionReadOnly(), afterRollback);
+            // A connection from a second pool can roll back a transaction of its own.
+            Mono<Void> ifRolledBack = connection.isAutoCommit() ? Mono.empty() : afterRollback;
+            Mono<Void> fenced = join.fence(connection, transaction.isCurrentTransactionReadOnly(), ifRolledBack);
             return fenced != null ? fenced : check(transaction, lease, connection, join);
         });
     }
