@@ -17,6 +17,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.KubernetesServer;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.zookeeper.ZooKeeperLockBackend;
+import reactor.core.publisher.Mono;
 
 /** The lock stores whose servers can run on this machine. SQL databases use R2DBC, unless the name says JDBC. */
 public enum Store {
@@ -57,8 +58,12 @@ public enum Store {
         };
     }
 
+    /** Opens the first connection now, because a cold driver on a busy machine can miss the backend's time limit. */
     private static ConnectionPool r2dbcPool(TrialServers servers, String url) {
-        return servers.closeLater(Pools.r2dbc(url), pool -> pool.close().block());
+        ConnectionPool pool =
+                servers.closeLater(Pools.r2dbc(url), opened -> opened.close().block());
+        pool.create().flatMap(first -> Mono.from(first.close())).block();
+        return pool;
     }
 
     private static LockBackend postgres(ConnectionPool pool) {
